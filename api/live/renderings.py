@@ -43,6 +43,7 @@ def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
             "dialect": selected_dialect.name,
             "applies": selected_dialect.applies,
             "level": "supported" if selected_dialect.is_supported else "basic",
+            "tested": selected_dialect.is_tested,
             "how": selected_dialect.how,
             "release": release.number,
             "losses": [

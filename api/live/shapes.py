@@ -61,6 +61,8 @@ class ContractSettings(Shape):
     """Whether repeating a call has no further effect."""
     idempotency_header: str | None = None
     """The header that carries the idempotency key."""
+    reads_only: bool | None = None
+    """True if an idempotent contract without a key lists only reads. Don't repeat a POST or PATCH then."""
     retry: Retry | None = None
     """Retry settings. `delays_ms` has one delay per retry for every strategy."""
     retry_budget: RetryBudget | None = None
@@ -184,6 +186,8 @@ class DialectLosses(Shape):
     """When the library applies a new file."""
     level: Literal["supported", "basic"]
     """Supported dialects write new settings where the library has them. Basic ones report them as losses."""
+    tested: bool
+    """Whether the registry's tests run the file in the real program."""
     how: str
     """How to use the file."""
     release: int = Field(ge=1)

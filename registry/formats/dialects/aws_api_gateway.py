@@ -68,6 +68,8 @@ AWS_API_GATEWAY = Dialect(
     "Amazon API Gateway",
     ".json",
     "live",
-    "aws cloudformation deploy. Callers sign their requests with IAM, so that the provider isn't open to everyone.",
+    "aws cloudformation deploy. Callers sign their requests with IAM, so that the provider isn't open to everyone. "
+    "API Gateway refuses bodies above 10 MB.",
     make_proxy_writer(LIBRARY, _render),
+    is_tested=False,
 )

@@ -4,9 +4,10 @@ from xml.etree.ElementTree import Element, SubElement, tostring
 
 from registry.design.record.findings import Severity
 
-from .base import ONLY_SAFE, SAFE_METHODS, Contract, Dialect
+from .base import Contract, Dialect
 from .nginx import get_idle_timeout
 from .parts import take_breaker, take_limit
+from .repeats import Repeats, take_repeats
 from .shared_settings import Target, make_proxy_writer
 
 VERSION = "2023-05-01-preview"
@@ -111,8 +112,9 @@ def _build_retry(contract: Contract) -> dict[str, str]:
         "context.Response != null",
         " || ".join(f"context.Response.StatusCode == {status}" for status in contract.statuses),
     ]
-    if not contract.are_all_idempotent(otherwise=ONLY_SAFE):
-        conditions.append(" || ".join(f'context.Request.Method == "{method}"' for method in SAFE_METHODS))
+    repeats = take_repeats(contract)
+    if not repeats.is_unconditional:
+        conditions.append(_render_condition(repeats))
     waits = [max(1, round(wait_ms / 1_000)) for wait_ms in contract.waits] or [1]
     options = {"count": str(retries), "interval": str(waits[0])}
     instead = f"Waits whole seconds: {waits[0]} s"
@@ -124,6 +126,13 @@ def _build_retry(contract: Contract) -> dict[str, str]:
     return {"condition": f"@({' && '.join(f'({condition})' for condition in conditions)})", **options}
 
 
+def _render_condition(repeats: Repeats) -> str:
+    has_key = f'context.Request.Headers.GetValueOrDefault("{repeats.key_header}", "") != ""'
+    conditions = [f'context.Request.Method == "{method}"' for method in repeats.always]
+    conditions += [f'(context.Request.Method == "{method}" && {has_key})' for method in repeats.with_key]
+    return " || ".join(conditions) or "false"
+
+
 AZURE_API_MANAGEMENT = Dialect(
     "azure-api-management",
     "Azure API Management",
@@ -131,4 +140,5 @@ AZURE_API_MANAGEMENT = Dialect(
     "live",
     "az deployment group create. Include the fragments in the inbound and backend sections of your API's policy.",
     make_proxy_writer("API Management", _render),
+    is_tested=False,
 )

@@ -25,8 +25,6 @@ NOT_FOR_LIBRARIES = {
 TRIGGERS = ("failure_percent", "consecutive_failures", "slow_calls_percent", "slow_call_threshold_ms")
 """The settings that open a circuit breaker."""
 HTTP_AND_GRPC = (*HTTP, "grpc")
-SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
-ONLY_SAFE = "Retries GET, HEAD and OPTIONS only."
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
 ORDER = [f"{part}.{name}" for part, kind in LIVE_PARTS.items() for name in kind.model_fields]
@@ -85,6 +83,8 @@ class Dialect:
     write: "Callable[[Settings], Rendering]"
     is_supported: bool = False
     """Whether it is kept up with new settings. The others report those as losses."""
+    is_tested: bool = True
+    """Whether the registry's tests run the file in the real program."""
 
     @property
     def media_type(self) -> str:
@@ -101,6 +101,8 @@ class Contract:
     handled: set[str] = field(default_factory=set)
     operations: "dict[str, Contract]" = field(default_factory=dict)
     """The operations that the dialect has written, by name."""
+    shadowed: "list[Contract]" = field(default_factory=list)
+    """The contracts whose calls get this one's settings, because the dialect can't tell them apart."""
 
     @property
     def pointer(self) -> str:
@@ -200,23 +202,10 @@ class Contract:
             self.leave("circuit_breaker")
         return forced
 
-    def is_idempotent(self, *, otherwise: str) -> bool:
-        """Return whether all methods may be retried. If not, record what the library does."""
-        if not self.peek("idempotent"):
-            self.assume("idempotent", otherwise, "Not marked as idempotent")
-        return bool(self.peek("idempotent"))
-
-    def are_all_idempotent(self, *, otherwise: str) -> bool:
-        """Return the same for a dialect that can't make an exception for an operation."""
-        if self.unrepeatable_paths:
-            self.assume("idempotent", otherwise, f"Must never be repeated: {', '.join(self.unrepeatable_paths)}")
-            return False
-        return self.is_idempotent(otherwise=otherwise)
-
-    @property
-    def unrepeatable_paths(self) -> list[str]:
-        operations = self.peek("operations") or ()
-        return [operation["path"] for operation in operations if operation.get("idempotent") is False]
+    def copy_without_retries(self) -> "Contract":
+        """Return the settings for calls that are sent once. The losses of the copy aren't reported."""
+        retry = {"max_retries": 0, "delays_ms": [], "attempt_timeout_ms": self.peek("retry.attempt_timeout_ms")}
+        return Contract(self.name, {**self.settings, "retry": retry})
 
     def get_within_limits(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
         """Return an integer within the library's limits. A value outside them is replaced by the nearest limit, with an
@@ -284,7 +273,8 @@ class Contract:
         if self.peek("operations") and "operations" not in self.handled:
             names = ", ".join(operation.get("name", operation["path"]) for operation in self.peek("operations"))
             self.lose("operations", "All operations get the contract's settings.", designed=f"Own settings: {names}")
-        self.lose("idempotency_header", "Your code sets the header.", Severity.HINT)
+        if "idempotency_header" not in self.handled:
+            self.lose("idempotency_header", "Your code sets the header.", Severity.HINT)
         if self.peek("errors"):
             description = f"{len(self.peek('errors'))} rows of the error table"
             self.lose("errors", "Your code has to handle them.", Severity.HINT, designed=description)

@@ -9,6 +9,7 @@ from registry.design.record.findings import Severity
 from . import units
 from .base import Contract, Dialect, Loss, Rendering, Settings, build_rendering, split_supported
 from .parts import take_breaker
+from .repeats import stop_unsafe_retries
 from .waits import take_jitter
 
 
@@ -20,6 +21,7 @@ def write(settings: Settings) -> Rendering:
             (contract.peek("consumer"), contract.peek("provider") or contract.name), contract
         )
         if first_contract is not contract:
+            first_contract.shadowed.append(contract)
             instead = f"Calls the same app as {first_contract.name}, whose policy applies to both."
             skipped.append(Loss(contract.pointer, contract.name, instead, Severity.WARNING))
     text = yaml.safe_dump_all(
@@ -55,9 +57,9 @@ def _build_resource(contract: Contract, consumer: str | None, provider: str) -> 
 
 def _build_retry(contract: Contract) -> dict[str, Any]:
     """Use constant waits, because a resource can't set the first wait or the factor of exponential ones."""
+    stop_unsafe_retries(contract)
     if not (retries := contract.take_retries()):
         return {"maxRetries": 0}
-    contract.are_all_idempotent(otherwise="Retries all methods.")
     if not contract.on_network_errors:
         contract.note_difference("retry.retry_on_network_errors", "Always retries network errors.")
     contract.note_default("retry.retry_on_statuses", "Retries every failed status.")
@@ -75,7 +77,7 @@ def _build_breaker(contract: Contract) -> dict[str, Any]:
     if (breaker := take_breaker(contract)) is None:
         return {}
     contract.lose("circuit_breaker.window_seconds", "Counts in fixed periods.", Severity.HINT)
-    contract.lose("circuit_breaker.failure_percent", "Also counts 4xx as failures.", Severity.HINT)
+    contract.lose("circuit_breaker.failure_percent", "Also counts 4xx as failures.")
     return {
         "trip": f"requests >= {breaker.minimum_calls} && totalFailures * 100 >= requests * {breaker.failure_percent}",
         "interval": f"{breaker.window_seconds}s",
@@ -91,4 +93,5 @@ DAPR = Dialect(
     "restart",
     "kubectl apply, or put it into the resources folder. App IDs must be the names of the systems.",
     write,
+    is_tested=False,
 )

@@ -9,7 +9,9 @@ from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
 
 from .base import HTTP_AND_GRPC, Contract, Dialect, make_writer
-from .operations import describe_operations, take_operations
+from .operations import describe_operations, take_named_operations
+from .parts import note_failures
+from .repeats import list_forbidden, name_policies, read_operation_repeats
 from .units import format_timespan
 from .waits import fit_curve, take_jitter
 
@@ -21,13 +23,34 @@ DEFAULT_SAMPLING_MS = 30_000
 
 
 def _render(contracts: list[Contract]) -> str:
-    sections = {contract.name: _build_section(contract) for contract in contracts}
+    sections = {name: _build_section(policy) for name, policy in name_policies(contracts).items()}
     for contract in contracts:
-        for operation in take_operations(contract, lambda path: True):
-            sections.setdefault(operation.contract.name, _build_section(operation.contract))
+        if contract.peek("idempotent") is False or list_forbidden(contract):
+            _prevent_retry(sections[contract.name], contract)
+        for operation in take_named_operations(contract):
+            section = _build_section(operation.contract)
+            if read_operation_repeats(contract, operation.settings).never:
+                _prevent_retry(section, operation.contract)
+            sections.setdefault(operation.contract.name, section)
         instead = f"Bind {contract.name}-<operation> to a client of its own, which has its own breaker and limiter."
         contract.lose("operations", instead, designed=describe_operations(contract))
     return json.dumps({"Resilience": sections}, indent=2) + "\n"
+
+
+def _prevent_retry(section: dict[str, Any], contract: Contract) -> None:
+    """The library refuses 0 retries, so the only retry waits for longer than any call may take."""
+    section["Retry"] = {
+        "MaxRetryAttempts": 1,
+        "BackoffType": "Constant",
+        "Delay": format_timespan(DAY_MS),
+        "UseJitter": False,
+        "ShouldRetryAfterHeader": False,
+    }
+    instead = (
+        f"{LIBRARY} refuses 0 retries, so the retry of {contract.name} waits a day, and a failed call ends at its "
+        "total timeout. To fail at once, set Retry.ShouldHandle in code."
+    )
+    contract.note_difference("retry.max_retries", instead, Severity.ERROR)
 
 
 def _build_section(contract: Contract) -> dict[str, Any]:
@@ -44,8 +67,7 @@ def _build_section(contract: Contract) -> dict[str, Any]:
     contract.lose_part("rate_limit", instead, but="max_concurrent_calls")
     contract.lose("timeouts.connect_ms", "Set ConnectTimeout of SocketsHttpHandler in code.")
     contract.lose("timeouts.read_ms", "No separate timeout for the first byte.")
-    if contract.retries:
-        contract.is_idempotent(otherwise="Retries POST too: call DisableForUnsafeHttpMethods.")
+    note_failures(contract, "Also counts 408 and 429.", Severity.HINT)
     return {name: part for name, part in section.items() if part}
 
 
@@ -137,4 +159,5 @@ DOTNET = Dialect(
     "value out of range, a service doesn't start; a running one keeps its old settings and ignores later reloads.",
     make_writer(LIBRARY, _render, HTTP_AND_GRPC),
     is_supported=True,
+    is_tested=False,
 )

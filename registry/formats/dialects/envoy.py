@@ -20,8 +20,9 @@ from .base import (
     split_supported,
 )
 from .codes import list_envoy_reasons
-from .operations import PARAMETERS, Operation, is_plain, take_operations, use_common_connections
-from .parts import take_concurrent_budget
+from .operations import PARAMETERS, is_plain, use_common_connections
+from .parts import note_envoy_buffer, take_concurrent_budget
+from .routes import ODD_SPELLING, Route, list_routes
 from .units import format_interval, format_seconds
 from .waits import fit_curve, take_jitter
 
@@ -36,6 +37,8 @@ THRESHOLDS = ("max_connections", "max_pending_requests", "max_requests", "max_re
 UNLIMITED = 2**32 - 1
 DEFAULT_IDLE_MS = 300_000
 FILLS_PER_MINUTE = 1_200
+MAX_REGEX_SIZE = 100
+"""Envoy refuses all routes if one regular expression compiles to more instructions."""
 
 
 def _render(contracts: list[Contract]) -> str:
@@ -134,8 +137,11 @@ def _build_tls(provider: Address, authorities: str) -> dict[str, Any]:
 
 def build_virtual_host(contract: Contract, name: str, domains: list[str]) -> dict[str, Any]:
     """Return the virtual host that routes requests to a contract's provider."""
-    routes = [_build_operation_route(operation, contract, name) for operation in take_operations(contract, _can_match)]
-    routes.append({"match": {"prefix": "/"}, "route": _build_action(contract, name)})
+    routes = []
+    for route in list_routes(contract, _can_match, has_regex=_fits_regex):
+        if route.operation:
+            use_common_connections(route.operation, contract)
+        routes += [_build_route(route, path_match, name) for path_match in _list_path_matches(route)]
     host: dict[str, Any] = {"name": name, "domains": domains, "routes": routes}
     if limit := _build_rate_limit(contract):
         # Each route would have a token bucket of its own.
@@ -145,28 +151,50 @@ def build_virtual_host(contract: Contract, name: str, domains: list[str]) -> dic
 
 
 def _can_match(path: str) -> bool:
-    """A template only has whole segments as parameters. Envoy refuses all routes if a regular expression is long."""
+    """A template only has whole segments as parameters."""
     segments = PARAMETERS.sub("*", path).split("/")[1:]
-    return is_plain(path) and all(segment == "*" or (segment and "*" not in segment) for segment in segments)
+    is_template = all(segment == "*" or (segment and "*" not in segment) for segment in segments)
+    return _fits_regex(path) or (is_plain(path) and is_template)
 
 
-def _build_operation_route(operation: Operation, contract: Contract, cluster: str) -> dict[str, Any]:
-    use_common_connections(operation, contract)
-    match: dict[str, Any] = {"path": operation.path}
-    if operation.has_parameters:
-        template = {"@type": URI_TEMPLATE, "path_template": operation.build_wildcards()}
-        match = {
-            "path_match_policy": {
-                "name": "envoy.path.match.uri_template.uri_template_matcher",
-                "typed_config": template,
-            }
-        }
-    if operation.method:
-        match["headers"] = [{"name": ":method", "string_match": {"exact": operation.method}}]
-    action = _build_action(operation.contract, cluster)
-    if prefix := action.pop("prefix_rewrite", ""):
+def _fits_regex(path: str) -> bool:
+    """Estimate the instructions from above. K and S take more, because Unicode has a third case of each."""
+    literal, parameters = PARAMETERS.subn("", path.lower())
+    size = 10 + len(literal) + 10 * parameters + 3 * (literal.count("k") + literal.count("s"))
+    return is_plain(path) and size <= MAX_REGEX_SIZE
+
+
+def _list_path_matches(route: Route) -> list[dict[str, Any]]:
+    if route.is_for_odd_paths:
+        return [{"safe_regex": {"regex": f".*{ODD_SPELLING}.*"}}]
+    if route.operation is None:
+        return [{"prefix": "/"}]
+    if _fits_regex(route.operation.path):
+        return [{"safe_regex": {"regex": route.operation.build_regex()}}]
+    path = route.operation.build_wildcards()
+    if route.operation.has_parameters:
+        return [_match_template(path), _match_template(f"{path}/")]
+    return [{"path": path}, {"path": f"{path}/"}]
+
+
+def _match_template(template: str) -> dict[str, Any]:
+    config = {"@type": URI_TEMPLATE, "path_template": template}
+    return {"path_match_policy": {"name": "envoy.path.match.uri_template.uri_template_matcher", "typed_config": config}}
+
+
+def _build_route(route: Route, match: dict[str, Any], cluster: str) -> dict[str, Any]:
+    if route.methods:
+        match["headers"] = [_match_header(":method", "|".join(route.methods))]
+    if route.key_header:
+        match["headers"].append(_match_header(route.key_header.lower(), ".+"))
+    action = _build_action(route.contract, cluster)
+    if "prefix" not in match and (prefix := action.pop("prefix_rewrite", "")):
         action["regex_rewrite"] = {"pattern": {"regex": "^/"}, "substitution": prefix}
     return {"match": match, "route": action}
+
+
+def _match_header(name: str, regex: str) -> dict[str, Any]:
+    return {"name": name, "string_match": {"safe_regex": {"regex": regex}}}
 
 
 def _build_action(contract: Contract, cluster: str) -> dict[str, Any]:
@@ -202,11 +230,13 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     if not percent and not in_row:
         return {}
     contract.lose("circuit_breaker.half_open_calls", "An ejected host receives all its calls again at once.")
-    contract.note_default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
+    contract.note_default(
+        "circuit_breaker.open_seconds", "Ejects a host for 30 s or more, longer each time.", Severity.HINT
+    )
     config: dict[str, Any] = {}
     if percent:
         contract.lose("circuit_breaker.failure_percent", "Ejects individual hosts, not the whole provider.")
-        contract.lose("circuit_breaker.window_seconds", "Checks once per interval, not continuously.", Severity.HINT)
+        contract.lose("circuit_breaker.window_seconds", "Only opens at the end of a window, not during it.")
         contract.note_default("circuit_breaker.window_seconds", "Checks every 10 s.", Severity.HINT)
         contract.note_default("circuit_breaker.minimum_calls", "Needs at least 50 calls per host.")
         config = {
@@ -229,10 +259,20 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     elif not percent:
         config["interval"] = "1s"  # an ejected host only returns at a check
     if open_seconds:
-        contract.take("circuit_breaker.open_seconds")
+        _note_open_time(contract, open_seconds, int(config.get("interval", "10s").removesuffix("s")))
         # The same as the maximum. Otherwise, each ejection lasts longer than the previous one.
         config["base_ejection_time"] = config["max_ejection_time"] = f"{open_seconds}s"
     return config
+
+
+def _note_open_time(contract: Contract, open_seconds: int, interval_seconds: int) -> None:
+    """One timer ends the windows and brings hosts back. A shorter one might never see the minimum of calls."""
+    longest = open_seconds + interval_seconds
+    if not contract.peek("circuit_breaker.consecutive_failures"):
+        # The host is also ejected at a check.
+        longest -= open_seconds % interval_seconds
+    instead = f"Stays open for up to {longest:,} s: a host only returns at a check, every {interval_seconds:,} s."
+    contract.lose("circuit_breaker.open_seconds", instead, Severity.HINT if interval_seconds == 1 else Severity.WARNING)
 
 
 def _build_call_timeout(contract: Contract) -> dict[str, Any]:
@@ -266,7 +306,7 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
     config |= idle_timeout
     if statuses:
         config["retriable_status_codes"] = statuses
-    contract.is_idempotent(otherwise="Retries POST as well.")
+    note_envoy_buffer(contract)
     contract.note_default("retry.delays_ms", "Starts with up to 25 ms and increases.", Severity.HINT)
     if backoff := fit_curve(contract, factor=2.0):
         take_jitter(contract, "Envoy", "uses a random delay between 0 and the full value", exact=("full",))

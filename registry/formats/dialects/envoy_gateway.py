@@ -8,7 +8,8 @@ from registry.design.record.findings import Severity
 
 from . import units
 from .base import Contract, Dialect, make_writer
-from .parts import lose_daily_quota, take_breaker, take_limit
+from .parts import lose_daily_quota, note_envoy_buffer, take_breaker, take_limit
+from .repeats import stop_unsafe_retries
 from .waits import fit_curve, take_jitter
 
 LIBRARY = "Envoy Gateway"
@@ -36,9 +37,10 @@ def _build_policy(contract: Contract) -> dict[str, Any]:
 
 
 def _build_retry(contract: Contract) -> dict[str, Any]:
+    stop_unsafe_retries(contract)
     if not (retries := contract.take_retries()):
         return {}
-    contract.are_all_idempotent(otherwise="Retries all methods.")
+    note_envoy_buffer(contract)
     errors = ["connect-failure", "refused-stream", "reset"] if contract.on_network_errors else []
     per_retry: dict[str, Any] = {}
     if attempt := contract.take("retry.attempt_timeout_ms"):
@@ -84,6 +86,7 @@ def _build_breaker(contract: Contract) -> dict[str, Any]:
     passive = {
         "consecutive5XxErrors": breaker.failures,
         "baseEjectionTime": units.format_compound(breaker.open_seconds * 1_000),
+        "interval": "1s",  # a removed instance only returns at a check
         "maxEjectionPercent": 100,
     }
     # Below its panic threshold, Envoy would use the removed instances anyway.
@@ -97,4 +100,5 @@ ENVOY_GATEWAY = Dialect(
     "live",
     "kubectl apply, beside an HTTPRoute with the contract's name. Retries and timeouts of that route take precedence.",
     make_writer(LIBRARY, _render),
+    is_tested=False,
 )

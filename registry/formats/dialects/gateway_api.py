@@ -1,5 +1,7 @@
 """The Kubernetes Gateway API: one HTTPRoute per contract, and one BackendTLSPolicy per provider."""
 
+import copy
+from itertools import product
 from typing import Any
 
 import yaml
@@ -7,8 +9,9 @@ import yaml
 from registry.design.record.findings import Severity
 
 from .base import Address, Contract, Dialect, Rendering, Settings, build_rendering, split_supported
-from .operations import Operation, describe_operations, take_operations
+from .operations import Operation, describe_operations
 from .parts import DEFAULT_MINIMUM_RETRIES
+from .routes import Route, list_routes
 from .shared_settings import Target, split_by_address
 from .units import format_compound
 from .waits import fit_curve
@@ -31,25 +34,48 @@ def write(settings: Settings) -> Rendering:
 def _build_route(contract: Contract, address: Address) -> dict[str, Any]:
     service = _get_service_name(contract)
     rules = [
-        _build_rule(operation.contract, address, service, _build_match(operation, address))
-        for operation in take_operations(contract, max_count=MAX_RULES - 1)
+        _build_rule(route.contract, address, service, _build_matches(route, address)) for route in _fit_routes(contract)
     ]
     if any(rule["matches"][0]["path"]["type"] == "RegularExpression" for rule in rules):
         instead = "Paths with parameters are regular expressions. Check that your gateway prefers them to a prefix."
         contract.lose("operations", instead, designed=describe_operations(contract))
-    rules.append(
-        _build_rule(contract, address, service, {"path": {"type": "PathPrefix", "value": address.path or "/"}})
-    )
     return _build_object(
         "HTTPRoute", contract.name, ({"hostnames": [address.host]} if address.is_name else {}) | {"rules": rules}
     )
 
 
-def _build_match(operation: Operation, address: Address) -> dict[str, Any]:
-    path = {"type": "Exact", "value": address.path + operation.path}
+def _fit_routes(contract: Contract) -> list[Route]:
+    """Return the routes for as many operations as an HTTPRoute has room for."""
+    count = min(len(contract.peek("operations") or ()), MAX_RULES - 1)
+    while count and len(_list_routes(copy.deepcopy(contract), count)) > MAX_RULES:
+        count -= 1
+    return _list_routes(contract, count)
+
+
+def _list_routes(contract: Contract, max_operations: int) -> list[Route]:
+    """A gateway may prefer a prefix to a regular expression, so none is relied on to prevent a repeat."""
+    return list_routes(contract, has_regex=lambda path: False, max_operations=max_operations)
+
+
+def _build_matches(route: Route, address: Address) -> list[dict[str, Any]]:
+    matches = []
+    for (kind, path), method in product(_list_paths(route.operation, address.path), route.methods or [""]):
+        match: dict[str, Any] = {"path": {"type": kind, "value": path}}
+        if method:
+            match["method"] = method
+        if route.key_header:
+            match["headers"] = [{"type": "RegularExpression", "name": route.key_header, "value": ".+"}]
+        matches.append(match)
+    return matches
+
+
+def _list_paths(operation: Operation | None, base_path: str) -> list[tuple[str, str]]:
+    if operation is None:
+        return [("PathPrefix", base_path or "/")]
     if operation.has_parameters:
-        path = {"type": "RegularExpression", "value": operation.build_regex(address.path)}
-    return {"path": path} | ({"method": operation.method} if operation.method else {})
+        return [("RegularExpression", operation.build_regex(base_path))]
+    path = base_path + operation.path.rstrip("/")
+    return [("Exact", spelling) for spelling in (path, f"{path}/") if spelling]
 
 
 def _build_budget_policies(targets: list[Target]) -> list[dict[str, Any]]:
@@ -76,8 +102,8 @@ def _build_budget_policies(targets: list[Target]) -> list[dict[str, Any]]:
     return list(policies.values())
 
 
-def _build_rule(contract: Contract, address: Address, service: str, match: dict[str, Any]) -> dict[str, Any]:
-    rule: dict[str, Any] = {"matches": [match]}
+def _build_rule(contract: Contract, address: Address, service: str, matches: list[dict[str, Any]]) -> dict[str, Any]:
+    rule: dict[str, Any] = {"matches": matches}
     rule["backendRefs"] = [{"name": service, "port": address.port}]
     if timeouts := {name: format_compound(ms) for name, ms in _pick_timeouts(contract).items() if ms}:
         rule["timeouts"] = timeouts
@@ -142,7 +168,6 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     if not contract.take_retries():
         contract.note_default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
         return {}
-    contract.is_idempotent(otherwise="The gateway decides whether to retry POST.")
     config: dict[str, Any] = {"attempts": contract.retries}
     codes = [status for status in dict.fromkeys(statuses) if status >= MIN_STATUS]
     if codes:
@@ -163,7 +188,9 @@ GATEWAY_API = Dialect(
     ".yaml",
     "live",
     "kubectl apply, with your parentRefs added. Retries and their budget are in the experimental channel, "
-    "BackendTLSPolicy in version 1.4 and later.",
+    "BackendTLSPolicy in version 1.4 and later. Turn off the gateway's default retries: they apply to rules without "
+    "retries. An idempotency key is matched by a regular expression, which the gateway must support.",
     write,
     is_supported=True,
+    is_tested=False,
 )

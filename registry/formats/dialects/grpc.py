@@ -10,6 +10,14 @@ from .base import Contract, Dialect, make_writer
 from .codes import list_codes, record_codes
 from .operations import take_operations
 from .parts import DEFAULT_MINIMUM_RETRIES
+from .repeats import (
+    describe_prohibition,
+    list_forbidden,
+    note_unchecked_key,
+    read_repeats,
+    stop_retries,
+    stop_unsafe_retries,
+)
 from .units import format_seconds
 from .waits import fit_curve, take_jitter
 
@@ -26,8 +34,16 @@ def _render(contracts: list[Contract]) -> str:
 
 
 def _build_config(contract: Contract) -> dict[str, Any]:
+    operations = take_operations(contract, lambda path: bool(METHOD_PATH.fullmatch(path)))
+    unmatched = [settings for settings in list_forbidden(contract) if not METHOD_PATH.fullmatch(settings["path"])]
+    for operation in operations:
+        stop_unsafe_retries(operation.contract)
+    if contract.retries and (unmatched or read_repeats(contract).never):
+        stop_retries(contract, describe_prohibition(contract))
+    elif contract.retries:
+        note_unchecked_key(contract)
     methods = {"": _build_method(contract, {})}
-    for operation in take_operations(contract, lambda path: bool(METHOD_PATH.fullmatch(path))):
+    for operation in operations:
         _, service, name = operation.path.split("/")
         methods.setdefault(operation.path, _build_method(operation.contract, {"service": service, "method": name}))
     config: dict[str, Any] = {"methodConfig": list(methods.values())}
@@ -66,7 +82,6 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     record_codes(contract, retry_codes)
     if on_errors is False and "UNAVAILABLE" in retry_codes:
         contract.lose("retry.retry_on_network_errors", "Retries them: they are UNAVAILABLE too.")
-    contract.is_idempotent(otherwise="Retries every method.")
     if not retry_codes:
         contract.lose("retry.max_retries", "Nothing is retried without a status code.")
         contract.handled |= {"retry.jitter"}

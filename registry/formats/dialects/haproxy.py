@@ -3,9 +3,10 @@
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import CA_BUNDLE, ONLY_SAFE, SAFE_METHODS, Address, Contract, Dialect
+from .base import CA_BUNDLE, Address, Contract, Dialect
 from .nginx import get_idle_timeout, require_host_name
 from .parts import take_limit
+from .repeats import Repeats, take_repeats
 from .shared_settings import Target, make_proxy_writer
 
 STATUSES = (401, 403, 404, 408, 425, 500, 501, 502, 503, 504)
@@ -51,9 +52,19 @@ def _render_retries(contract: Contract) -> list[str]:
     contract.lose("retry.jitter", "Has no jitter.", Severity.HINT)
     contract.lose("retry.max_retries", "Doesn't resend requests above tune.bufsize, 16 kB by default.", Severity.HINT)
     lines = [f"retries {retries}", f"retry-on {' '.join(reasons) or 'none'}", "option http-buffer-request"]
-    if not contract.are_all_idempotent(otherwise=ONLY_SAFE):
-        lines.append(f"http-request disable-l7-retry unless {{ method {' '.join(SAFE_METHODS)} }}")
+    repeats = take_repeats(contract)
+    if not repeats.is_unconditional:
+        lines.append(f"http-request disable-l7-retry unless {_render_condition(repeats)}")
     return lines
+
+
+def _render_condition(repeats: Repeats) -> str:
+    conditions = []
+    if repeats.always:
+        conditions.append(f"{{ method {' '.join(repeats.always)} }}")
+    if repeats.with_key:
+        conditions.append(f"{{ method {' '.join(repeats.with_key)} }} {{ req.fhdr({repeats.key_header}) -m reg . }}")
+    return " || ".join(conditions) or "FALSE"
 
 
 def _render_timeouts(contract: Contract) -> list[str]:

@@ -2,7 +2,9 @@
 
 import copy
 import math
+import re
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import groupby
 from typing import Any
 
@@ -11,10 +13,22 @@ import yaml
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import HTTP_AND_GRPC, Address, Contract, Dialect, Rendering, Settings, build_rendering, split_supported
+from .base import (
+    HTTP_AND_GRPC,
+    Address,
+    Contract,
+    Dialect,
+    Rendering,
+    Settings,
+    build_rendering,
+    parse_address,
+    split_supported,
+)
 from .codes import list_envoy_reasons
-from .operations import take_operations, use_common_connections
-from .parts import take_concurrent_budget
+from .operations import use_common_connections
+from .parts import note_envoy_buffer, take_concurrent_budget
+from .repeats import list_forbidden, read_repeats
+from .routes import ODD_SPELLING, Route, list_routes
 from .shared_settings import Target, split_by_address
 from .waits import Curve, take_jitter
 
@@ -22,17 +36,32 @@ API = "networking.istio.io/v1"
 OWN_NAMESPACE = ["."]
 """Limits the policies to their own namespace. Otherwise, they would apply to all callers of that host in the mesh."""
 MAX_LABEL_LENGTH = 63
+DOMAIN_ENDINGS = (".com", ".net", ".org", ".io", ".internal", ".local", ".example")
+"""Unlike payments.shop, a name of two parts with such an ending isn't taken for a Service and its namespace."""
 MAX_GROWTH = 10
 """The maximum ratio of the last wait to the first one."""
 
 
 def write(settings: Settings) -> Rendering:
     contracts, skipped = split_supported(settings, "Istio", HTTP_AND_GRPC)
+    for contract in contracts:
+        _complete_host(contract)
     targets, shadowed = split_by_address(contracts, by_port=True)
     by_host = groupby(targets, key=lambda target: target[1].host)
     objects = [resource for host, group in by_host for resource in _build_objects(host, list(group))]
     text = yaml.safe_dump_all(objects, sort_keys=False, width=120) if objects else "# No contract over HTTP or gRPC.\n"
     return build_rendering(text, settings, "Istio", [contract for contract, _ in targets], shadowed + skipped)
+
+
+def _complete_host(contract: Contract) -> None:
+    """Give a Service its full name. Istio only completes names without a dot."""
+    address = parse_address(contract)
+    if not address or not _is_in_mesh(address) or "." not in address.host or address.host.endswith(".cluster.local"):
+        return
+    host = f"{address.host.removesuffix('.svc')}.svc.cluster.local"
+    instead = f"Takes {address.host} for the Service {host}. For another host, add a ServiceEntry and change the name."
+    contract.lose("endpoint", instead)
+    contract.settings = {**contract.settings, "endpoint": replace(address, host=host).url}
 
 
 def _build_objects(host: str, group: list[Target]) -> Iterator[dict[str, Any]]:
@@ -55,10 +84,17 @@ def _build_objects(host: str, group: list[Target]) -> Iterator[dict[str, Any]]:
     routes: list[dict[str, Any]] = []
     for label, (contract, address) in zip(labels, group, strict=True):
         destination = {"host": host, "subset": label, "port": {"number": ports[address.port]}}
-        routes += _iter_operation_routes(contract, destination, address.path)
-        routes.append(_build_route(contract, destination, address.path))
+        for route in list_routes(contract):
+            if route.operation:
+                use_common_connections(route.operation, contract)
+            matches = _build_matches(route, address.path, ports[address.port])
+            action = _build_action(route.contract, copy.deepcopy(destination))
+            routes.append({"name": route.name, "match": matches, **action})
     # The route for calls outside the contracts, which would otherwise be answered with a 404.
     routes.append({"name": "other-calls", "route": [{"destination": {"host": host}}]})
+    if any(list_forbidden(contract) or read_repeats(contract).never for contract, _ in group):
+        # Another spelling of a contract's path ends here, and Istio retries by default.
+        routes[-1]["retries"] = {"attempts": 0}
     yield _build_object("VirtualService", name, {"hosts": [host], "http": routes})
 
 
@@ -112,21 +148,13 @@ def _build_service_entry(host: str, group: list[Target], ports: dict[int, int]) 
 
 def _is_in_mesh(address: Address) -> bool:
     """Whether a host is a Service of the cluster, so that the mesh already knows it."""
-    return address.host.endswith((".svc", ".cluster.local")) or address.host.count(".") < (1 if address.is_tls else 2)
+    if address.host.endswith((".svc", ".cluster.local")) or "." not in address.host:
+        return True
+    return address.host.count(".") == 1 and not address.is_tls and not address.host.endswith(DOMAIN_ENDINGS)
 
 
-def _iter_operation_routes(contract: Contract, destination: dict[str, Any], path: str) -> Iterator[dict[str, Any]]:
-    for operation in take_operations(contract):
-        use_common_connections(operation, contract)
-        match = {"uri": {"regex": operation.build_regex(path)}, "port": destination["port"]["number"]}
-        if operation.method:
-            match["method"] = {"exact": operation.method}
-        yield _build_route(operation.contract, copy.deepcopy(destination), path) | {"match": [match]}
-
-
-def _build_route(contract: Contract, destination: dict[str, Any], path: str) -> dict[str, Any]:
-    route: dict[str, Any] = {"name": contract.name, "match": _build_matches(path, destination["port"]["number"])}
-    route["route"] = [{"destination": destination}]
+def _build_action(contract: Contract, destination: dict[str, Any]) -> dict[str, Any]:
+    route: dict[str, Any] = {"route": [{"destination": destination}]}
     if contract.peek("circuit_breaker.forced") == "open":
         contract.take("circuit_breaker.forced")
         refusal = {"grpcStatus": "UNAVAILABLE"} if contract.protocol == "grpc" else {"httpStatus": 503}
@@ -140,11 +168,26 @@ def _build_route(contract: Contract, destination: dict[str, Any], path: str) -> 
     return route
 
 
-def _build_matches(path: str, port: int) -> list[dict[str, Any]]:
-    """Match a path and everything below it. A plain prefix would also match /orders-old for /orders."""
+def _build_matches(route: Route, path: str, port: int) -> list[dict[str, Any]]:
+    matches = _list_path_matches(route, path)
+    for match in matches:
+        match["port"] = port
+        if route.methods:
+            match["method"] = {"regex": "|".join(route.methods)}
+        if route.key_header:
+            match["headers"] = {route.key_header.lower(): {"regex": ".+"}}
+    return matches
+
+
+def _list_path_matches(route: Route, path: str) -> list[dict[str, Any]]:
+    if route.is_for_odd_paths:
+        return [{"uri": {"regex": f"{re.escape(path)}(/.*)?{ODD_SPELLING}.*"}}]
+    if route.operation:
+        return [{"uri": {"regex": route.operation.build_regex(path)}}]
     if not path:
-        return [{"port": port}]
-    return [{"uri": {"exact": path}, "port": port}, {"uri": {"prefix": f"{path}/"}, "port": port}]
+        return [{}]
+    # A plain prefix would also match /orders-old for /orders.
+    return [{"uri": {"exact": path}}, {"uri": {"prefix": f"{path}/"}}]
 
 
 def _build_traffic_policy(contract: Contract, address: Address) -> dict[str, Any]:
@@ -186,11 +229,10 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     contract.lose("circuit_breaker.half_open_calls", "An ejected host receives all its calls again at once.")
     contract.lose("circuit_breaker.open_seconds", "Each ejection is longer than the previous one.")
     contract.note_default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
-    contract.lose("circuit_breaker.window_seconds", "Checks once per interval.", Severity.HINT)
-    window = contract.peek("circuit_breaker.window_seconds")
+    contract.lose("circuit_breaker.window_seconds", "Counts failures in a row, regardless of time.", Severity.HINT)
     return {
         "consecutive5xxErrors": failures,
-        **({"interval": f"{window}s"} if window else {}),
+        "interval": "1s",  # an ejected host only returns at a check
         **({"baseEjectionTime": f"{open_seconds}s"} if open_seconds else {}),
         "maxEjectionPercent": 100,
     }
@@ -208,7 +250,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
     config: dict[str, Any] = {"attempts": contract.retries, "retryOn": ",".join(reasons)}
     if attempt := contract.take("retry.attempt_timeout_ms"):
         config["perTryTimeout"] = units.format_seconds(attempt)
-    contract.is_idempotent(otherwise="Retries POST as well.")
+    note_envoy_buffer(contract)
     contract.take("retry.delays_ms")
     if waits := contract.waits:
         first = max(waits[0], 1)
@@ -230,4 +272,5 @@ ISTIO = Dialect(
     "VirtualService per host: if two integrations call the same host, combine their routes.",
     write,
     is_supported=True,
+    is_tested=False,
 )

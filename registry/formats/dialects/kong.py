@@ -8,6 +8,7 @@ from registry.design.record.findings import Severity
 
 from .base import Address, Contract, Dialect, make_writer, parse_address
 from .nginx import VERIFY_DEPTH, require_host_name, take_timeouts
+from .repeats import IDEMPOTENT_METHODS, stop_unsafe_retries
 
 MAX_SECONDS = 65_535
 """The maximum interval between two health checks, in seconds."""
@@ -47,6 +48,7 @@ def _build_service(contract: Contract) -> tuple[dict[str, Any], dict[str, Any]]:
 
 
 def _build_retries(contract: Contract) -> dict[str, Any]:
+    stop_unsafe_retries(contract, IDEMPOTENT_METHODS)
     contract.note_default("retry.max_retries", "Retries failed connections and timeouts up to 5 times.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Retries them.")
@@ -126,6 +128,7 @@ KONG = Dialect(
     ".yaml",
     "live",
     "deck gateway sync, or POST /config in DB-less mode: Kong applies it immediately. Call it with the contract's name "
-    "as Host.",
+    "as Host. Kong normalizes paths, such as /a//b.",
     make_writer("Kong", _render),
+    is_tested=False,
 )

@@ -6,14 +6,16 @@ from registry.design.record.findings import Severity
 
 from . import units
 from .base import CA_BUNDLE, Address, Contract, Dialect, make_writer, parse_address
-from .operations import take_operations
 from .parts import lose_daily_quota
+from .routes import ODD_SPELLING, Route, list_routes
 
 MAX_CONNECTIONS = 65_535
 SUPPORTED_STATUSES = (403, 404, 429, 500, 502, 503, 504)
 """The statuses that proxy_next_upstream supports."""
 VERIFY_DEPTH = 4
 """The maximum length of the provider's certificate chain. The default of nginx is 1."""
+PASS_UNCHANGED = ("client_max_body_size 0;", "ignore_invalid_headers off;", "proxy_http_version 1.1;")
+"""By default, nginx refuses bodies above 1 MB, drops headers such as api_key, and sends HTTP/1.0."""
 
 
 def _render(contracts: list[Contract]) -> str:
@@ -26,7 +28,8 @@ def _render_contract(contract: Contract) -> str:
     if limit := contract.get_within_limits("rate_limit.max_concurrent_calls", 1, MAX_CONNECTIONS, "nginx"):
         zones.append(f"limit_conn_zone $server_name zone={contract.name}/open:64k;")
         limits += [f"limit_conn {contract.name}/open {limit};", "limit_conn_status 429;"]
-    directives = [*limits, *_render_retries(contract), *_render_timeouts(contract)]
+    routes = list_routes(contract)
+    policies = [[*limits, *_render_retries(route.contract), *_render_timeouts(route.contract)] for route in routes]
     server = _render_server(contract, provider) if provider else ""
     is_forced_open = contract.peek("circuit_breaker.forced") == "open"
     if is_forced_open:
@@ -36,20 +39,37 @@ def _render_contract(contract: Contract) -> str:
     target = _render_target(contract, provider)
     jumps = ["return 503;"] * is_forced_open
     locations = ""
-    # A location can't be chosen by method, so each operation is rewritten to an internal one.
-    for number, operation in enumerate(take_operations(contract), 1):
-        path = f"/.operation-{number}"
-        call = f"^{operation.method or '[A-Z]+'} {operation.build_regex()}$"
-        jumps += ['set $call "$request_method $uri";'] * (number == 1)
-        jumps.append(f'if ($call ~ "{call}") {{ rewrite ^(.*)$ {path}$1 last; }}')
-        own = [*_render_retries(operation.contract), *_render_timeouts(operation.contract)]
-        locations += _render_location(f"{path}/", ["internal;", *limits, *own, *target])
-    locations += _render_location("/", [*jumps, *directives, *target])
+    # A location can't be chosen by method or header, so each route but the last is an internal one.
+    for number, (route, policy) in enumerate(zip(routes[:-1], policies, strict=False), 1):
+        jumps.append(f'if ($call ~ "{_build_call_regex(route)}") {{ rewrite ^ /.route-{number} last; }}')
+        locations += _render_location(f"= /.route-{number}", ["internal;", *policy, *target])
+    if locations:
+        jumps.insert(0, _render_call_variable(routes))
+    locations += _render_location("/", [*jumps, *policies[-1], *target])
+    common = "".join(f"    {directive}\n" for directive in PASS_UNCHANGED)
     zone_lines = "".join(f"{zone}\n" for zone in zones)
     return (
         f"{zone_lines}upstream {contract.name} {{\n    {server}\n}}\n"
-        f"server {{\n    listen 127.0.0.1:8080;\n    server_name {contract.name};\n{locations}}}\n"
+        f"server {{\n    listen 127.0.0.1:8080;\n    server_name {contract.name};\n{common}{locations}}}\n"
     )
+
+
+def _render_call_variable(routes: list[Route]) -> str:
+    """Set $call to the method, the path and query as they were sent, and the idempotency key."""
+    header = next((route.key_header for route in routes if route.key_header), "")
+    key = f"$http_{header.lower().replace('-', '_')}" if header else ""
+    return f'set $call "$request_method $request_uri {key}";'
+
+
+def _build_call_regex(route: Route) -> str:
+    methods = "|".join(route.methods) or "[^ ]+"
+    target = "[^ ]+"
+    if route.is_for_odd_paths:
+        target = f"[^? ]*{ODD_SPELLING}[^ ]*"
+    elif route.operation:
+        target = route.operation.build_regex(parameter="[^/? ]+") + "([?][^ ]*)?"
+    key = "." if route.key_header else ""
+    return f"^({methods}) {target} {key}"
 
 
 def _render_location(path: str, directives: list[str]) -> str:
@@ -66,7 +86,9 @@ def _render_target(contract: Contract, provider: Address) -> list[str]:
     if provider.is_tls:
         require_host_name(contract, provider, "nginx")
     tls = _render_tls(provider) if provider.is_tls else []
-    return [*tls, f"proxy_set_header Host {provider.authority};", f"proxy_pass {scheme}://{contract.name}{path}/;"]
+    # Without $request_uri, nginx decodes the path, so that a%2Fb arrives as a/b.
+    url = f"{scheme}://{contract.name}{path}$request_uri"
+    return [*tls, f"proxy_set_header Host {provider.authority};", f"proxy_pass {url};"]
 
 
 def require_host_name(contract: Contract, provider: Address, library: str) -> None:
@@ -112,7 +134,7 @@ def _render_retries(contract: Contract) -> list[str]:
     total = contract.peek("timeouts.total_ms")
     contract.lose("timeouts.total_ms", "Only connecting and pauses have a timeout.")
     if retries is None:
-        return []
+        return ["proxy_next_upstream off;"]
     contract.lose("retry.delays_ms", "Retries immediately.")
     contract.handled |= {"retry.jitter"} if retries == 0 else set()
     if retries == 0:
@@ -123,7 +145,7 @@ def _render_retries(contract: Contract) -> list[str]:
     reasons = (["error", "timeout"] if on_errors else []) + [f"http_{status}" for status in statuses]
     if not reasons:
         return ["proxy_next_upstream off;"]
-    reasons += ["non_idempotent"] if contract.peek("idempotent") else []
+    reasons.append("non_idempotent")  # only calls that may be repeated reach this route
     lines = [f"proxy_next_upstream {' '.join(reasons)};", f"proxy_next_upstream_tries {retries + 1};"]
     if total:
         contract.lose("timeouts.total_ms", "Starts no attempt after it; the last one may end later.", Severity.HINT)

@@ -1,13 +1,14 @@
 """Operations with settings of their own, as contracts that a dialect writes like any other."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from registry.design.record.findings import Severity
 
 from .base import Contract, Loss
+from .repeats import is_forbidden, read_operation_repeats, stop_retries
 
 PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")
 _PLAIN_PATH = re.compile(r"[A-Za-z0-9._~:/-]{1,200}")
@@ -21,15 +22,21 @@ class Operation:
     method: str | None
     path: str
     contract: Contract
+    settings: Mapping[str, Any]
+    """Its entry in the contract's operations."""
+    is_forbidden: bool
+    """Whether it must never be repeated."""
 
     @property
     def has_parameters(self) -> bool:
         return bool(PARAMETERS.search(self.path))
 
-    def build_regex(self, base_path: str = "") -> str:
+    def build_regex(self, base_path: str = "", parameter: str = "[^/]+") -> str:
         """Return a regular expression without anchors. `base_path` comes before the operation's path."""
         literals = PARAMETERS.split(self.path.rstrip("/"))
-        return re.escape(base_path) + "[^/]+".join(literal.replace(".", "[.]") for literal in literals) + "/?"
+        regex = re.escape(base_path) + parameter.join(literal.replace(".", "[.]") for literal in literals) + "/?"
+        # Express and ASP.NET ignore the case of a path.
+        return f"(?i){regex}" if self.is_forbidden else regex
 
     def build_wildcards(self) -> str:
         return PARAMETERS.sub("*", self.path)
@@ -45,17 +52,40 @@ def take_operations(
     """Return the operations whose paths a dialect can match, in order, and record a loss for each other one."""
     contract.handled.add("operations")
     operations: list[Operation] = []
-    for number, settings in enumerate(contract.peek("operations") or (), 1):
-        name = settings.get("name") or str(number)
-        if name in contract.operations:
-            continue
+    for name, settings in _name_operations(contract).items():
         if not can_match(settings["path"]) or len(operations) == max_count:
             pointer = f"{contract.pointer}.operations.{name}"
             instead = "Can't be matched here, and gets the contract's settings."
             contract.losses.append(Loss(pointer, f"Own settings: {settings['path']}", instead, Severity.WARNING))
             continue
         contract.operations[name] = Contract(f"{contract.name}-{name}", _merge_settings(contract, settings))
-        operations.append(Operation(settings.get("method"), settings["path"], contract.operations[name]))
+        method, path = settings.get("method"), settings["path"]
+        operations.append(
+            Operation(method, path, contract.operations[name], settings, is_forbidden(contract, settings))
+        )
+    return operations
+
+
+def take_named_operations(contract: Contract) -> list[Operation]:
+    """Return each operation once, for a library in which the user's code picks it by name."""
+    operations = take_operations(contract, lambda path: True)
+    for operation in operations:
+        if operation.contract.peek("retry.max_retries") and read_operation_repeats(contract, operation.settings).never:
+            stop_retries(operation.contract, "Not marked as idempotent")
+    contract.operations = {name: own for name, own in contract.operations.items() if "_" not in name}
+    return [operation for operation in operations if "_" not in operation.contract.name]
+
+
+def _name_operations(contract: Contract) -> dict[str, dict[str, Any]]:
+    """An operation can be listed with several paths. The last entry has its own settings, and keeps its name."""
+    listed = contract.peek("operations") or ()
+    last_numbers = {settings.get("name"): number for number, settings in enumerate(listed, 1)}
+    operations = {}
+    for number, settings in enumerate(listed, 1):
+        name = settings.get("name") or str(number)
+        if last_numbers.get(name, number) != number:
+            name = f"{name}_{number}"
+        operations[name] = settings
     return operations
 
 

@@ -6,6 +6,7 @@ from typing import Any
 from registry.design.record.findings import Severity
 
 from .base import Contract, Dialect, make_writer
+from .parts import note_failures
 
 THRESHOLD_MARGIN = 0.001
 """opossum opens above the configured percentage, so 100 % would never open it. Subtracting this opens it at the
@@ -41,6 +42,7 @@ def _build_options(contract: Contract) -> dict[str, Any]:
         "resetTimeout": open_seconds and open_seconds * 1_000,
     }
     _note_defaults(contract)
+    note_failures(contract, "Counts every error that your function throws, also for a 404. Set errorFilter in code.")
     if contract.take("circuit_breaker.half_open_calls") not in (None, 1):
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")
     if contract.peek("circuit_breaker.forced") == "closed":

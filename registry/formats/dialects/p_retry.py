@@ -6,11 +6,13 @@ from typing import Any
 from registry.design.record.findings import Severity
 
 from .base import Contract, Dialect, make_writer
+from .repeats import name_policies
 from .waits import fit_curve, take_jitter
 
 
 def _render(contracts: list[Contract]) -> str:
-    return json.dumps({contract.name: _build_options(contract) for contract in contracts}, indent=2) + "\n"
+    options = {name: _build_options(contract) for name, contract in name_policies(contracts).items()}
+    return json.dumps(options, indent=2) + "\n"
 
 
 def _build_options(contract: Contract) -> dict[str, Any]:
@@ -21,7 +23,6 @@ def _build_options(contract: Contract) -> dict[str, Any]:
     options: dict[str, Any] = {"retries": contract.take_retries()}
     if not options["retries"]:
         return options
-    contract.are_all_idempotent(otherwise="Retries every call that you pass to it.")
     contract.lose("retry.retry_on_statuses", "Your function throws an error for these statuses.", Severity.HINT)
     if not contract.on_network_errors:
         contract.note_difference(

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from registry.design.record.findings import Severity
 
-from .base import Contract
+from .base import TRIGGERS, Contract, Loss
 
 ACTIONS = {
     "burst_per_second": "burst_action",
@@ -56,6 +56,20 @@ def take_concurrent_budget(contract: Contract) -> tuple[int, int] | None:
     contract.leave("retry_budget")
     contract.lose("retry_budget.share_percent", "Compares the retries and calls that are open now, not those of 10 s.")
     return percent, DEFAULT_MINIMUM_RETRIES if minimum is None else minimum
+
+
+def note_envoy_buffer(contract: Contract) -> None:
+    instead = "Doesn't resend a body that is larger than Envoy's buffer."
+    contract.losses.append(
+        Loss(f"{contract.pointer}.retry.large_bodies", "Retries of large requests", instead, Severity.HINT)
+    )
+
+
+def note_failures(contract: Contract, instead: str, severity: Severity = Severity.WARNING) -> None:
+    """Record that a breaker counts other outcomes as failures than the design does."""
+    if any(contract.peek(f"circuit_breaker.{name}") for name in TRIGGERS):
+        pointer = f"{contract.pointer}.circuit_breaker.failures"
+        contract.losses.append(Loss(pointer, "Failures: 5xx or no response", instead, severity))
 
 
 def take_limit(contract: Contract, name: str, counting: str) -> int | None:

@@ -6,10 +6,13 @@ import yaml
 
 from registry.design.record.contracts import HTTP
 from registry.design.record.findings import Severity
+from registry.design.record.policy import DAY_MS
 
 from . import units
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts
-from .operations import describe_operations, take_operations, use_common_connections
+from .operations import describe_operations, take_named_operations, use_common_connections
+from .parts import note_failures
+from .repeats import name_policies
 from .waits import fit_curve, take_jitter
 
 DEFAULT_MINIMUM_CALLS = 100
@@ -41,12 +44,16 @@ def build_configuration(settings: Settings) -> tuple[dict[str, Any], list[Contra
 
 def _build_instances(contract: Contract) -> dict[str, dict[str, Any]]:
     name = format_property_key(contract.name)
-    kinds = {"retry": {name: _build_retry(contract)}, "circuitbreaker": {name: build_breaker_properties(contract)}}
+    retries = {format_property_key(key): _build_retry(policy) for key, policy in name_policies([contract]).items()}
+    kinds = {"retry": retries, "circuitbreaker": {name: build_breaker_properties(contract)}}
+    # The file can't name the class: an application without it wouldn't start.
+    instead = "Counts every exception, also for a 404. Add your client's exception for 4xx to ignoreExceptions."
+    note_failures(contract, instead)
     kinds["ratelimiter"] = _build_rate_limiters(contract)
     kinds["timelimiter"] = {name: _build_time_limiter(contract)}
     if limit := contract.take("rate_limit.max_concurrent_calls"):
         kinds["bulkhead"] = {name: {"maxConcurrentCalls": limit, "maxWaitDuration": "0ms"}}
-    for operation in take_operations(contract, lambda path: True):
+    for operation in take_named_operations(contract):
         operation_name = format_property_key(operation.contract.name)
         kinds["retry"][operation_name] = _build_retry(operation.contract)
         kinds["timelimiter"][operation_name] = _build_time_limiter(operation.contract)
@@ -114,6 +121,9 @@ def build_breaker_properties(contract: Contract) -> dict[str, Any]:
         config["waitDurationInOpenState"] = f"{open_seconds}s"
     if config["failureRateThreshold"] or config.get("slowCallRateThreshold"):
         _note_defaults(contract)
+        # By default, it also opens when calls succeed after more than 60 s.
+        config.setdefault("slowCallDurationThreshold", units.format_simple(DAY_MS))
+        config["permittedNumberOfCallsInHalfOpenState"] = _take_trials(contract, config["failureRateThreshold"] or 50)
     if forced := contract.take("circuit_breaker.forced"):
         config["initialState"] = {"open": "FORCED_OPEN"}.get(forced, "DISABLED")
         instead = "Only new circuit breakers start in that state, since resilience4j 2.4; 2.3 ignores it."
@@ -132,7 +142,6 @@ def _build_other_triggers(contract: Contract) -> dict[str, Any]:
     if contract.peek("circuit_breaker.failure_percent"):
         contract.lose("circuit_breaker.consecutive_failures", "Can't count them beside a percentage.")
     elif in_row := contract.take("circuit_breaker.consecutive_failures"):
-        contract.lose("circuit_breaker.half_open_calls", "Only opens again if all trial calls fail.", Severity.HINT)
         window = {"slidingWindowType": "COUNT_BASED", "slidingWindowSize": in_row, "minimumNumberOfCalls": in_row}
         return {"failureRateThreshold": 100, **window}
     return {}
@@ -145,7 +154,14 @@ def _note_defaults(contract: Contract) -> None:
         contract.note_default("circuit_breaker.minimum_calls", minimum)
         contract.note_default("circuit_breaker.window_seconds", "Counts the last 100 calls, regardless of time.")
     contract.note_default("circuit_breaker.open_seconds", "Stays open for 60 s.", Severity.HINT)
-    contract.note_default("circuit_breaker.half_open_calls", "Lets 10 trial calls through.", Severity.HINT)
+
+
+def _take_trials(contract: Contract, failure_percent: int) -> int:
+    trials: int = contract.take("circuit_breaker.half_open_calls") or 1
+    if trials > 1:
+        instead = f"Only opens again if {failure_percent} % of the trial calls fail, not at the first failure."
+        contract.lose("circuit_breaker.half_open_calls", instead)
+    return trials
 
 
 def _build_rate_limiters(contract: Contract) -> dict[str, Any]:

@@ -24,6 +24,7 @@ def split_by_address(contracts: Iterable[Contract], *, by_port: bool) -> tuple[l
         key = (provider.host, provider.port if by_port else None, provider.path)
         first_contract, _ = targets.setdefault(key, (contract, provider))
         if first_contract is not contract:
+            first_contract.shadowed.append(contract)
             instead = f"Uses the same address as {first_contract.name}, whose policy applies to both."
             losses.append(Loss(contract.pointer, provider.url, instead, Severity.WARNING))
     return sorted(targets.values(), key=_order_longest_path_first), losses

@@ -6,13 +6,15 @@ from typing import Any
 from registry.design.record.findings import Severity
 
 from .base import Contract, Dialect, make_writer
+from .parts import note_failures
+from .repeats import name_policies
 from .waits import Curve, fit_curve
 
 
 def _render(contracts: list[Contract]) -> str:
     lines = [
-        f'smallrye.faulttolerance."{contract.name}".{name}={_format_value(value)}'
-        for contract in contracts
+        f'smallrye.faulttolerance."{guard}".{name}={_format_value(value)}'
+        for guard, contract in name_policies(contracts).items()
         for name, value in _list_properties(contract)
     ]
     return "\n".join(lines) + "\n"
@@ -100,6 +102,7 @@ def _fit_backoff(contract: Contract) -> tuple[int, int, int, int]:
 def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     percent = contract.take("circuit_breaker.failure_percent")
     minimum = contract.take("circuit_breaker.minimum_calls")
+    note_failures(contract, "Counts every exception, also for a 404. Name your client's exception for 4xx in skipOn.")
     forced = contract.peek("circuit_breaker.forced")
     if forced == "closed":
         contract.take("circuit_breaker.forced")

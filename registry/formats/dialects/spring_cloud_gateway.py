@@ -9,10 +9,13 @@ from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
 
 from . import units
-from .base import ONLY_SAFE, SAFE_METHODS, TRIGGERS, Address, Contract, Dialect
+from .base import TRIGGERS, Address, Contract, Dialect
 from .nginx import get_idle_timeout
-from .operations import describe_operations, take_operations
+from .operations import describe_operations
+from .parts import note_failures
+from .repeats import METHODS
 from .resilience4j import build_breaker_properties, format_property_key
+from .routes import Route, list_routes
 from .shared_settings import Target, make_proxy_writer
 from .waits import fit_curve, take_jitter
 
@@ -25,19 +28,29 @@ def _render(targets: list[Target]) -> str:
     routes: list[dict[str, Any]] = []
     guards: dict[str, Any] = {"circuitbreaker": {"instances": {}}, "timelimiter": {"instances": {}}}
     for contract, address in targets:
-        host = f"Host={contract.name},{contract.name}:*"
-        for operation in take_operations(contract):
-            method = [f"Method={operation.method}"] if operation.method else []
-            predicates = [host, *method, f"Path={operation.build_wildcards()}"]
-            routes.append(_build_route(operation.contract, address, predicates, guards))
+        for route in list_routes(contract, has_regex=lambda path: False):
+            predicates = _list_predicates(route, contract.name)
+            routes.append({"id": route.name, **_build_route(route.contract, address, predicates, guards)})
+        contract.lose("endpoint", "Tidies paths such as /a//b.", Severity.HINT)
+        note_failures(contract, "Of the statuses, only 500, 502, 503 and 504 count.", Severity.HINT)
         if _has_breaker(contract):
             instead = "Each has its own circuit breaker, which holds its total timeout."
             contract.lose("operations", instead, designed=describe_operations(contract))
-        routes.append(_build_route(contract, address, [host], guards))
     tree: dict[str, Any] = {"spring": {"cloud": {"gateway": {"server": {"webflux": {"routes": routes}}}}}}
     if guards["circuitbreaker"]["instances"]:
         tree["resilience4j"] = guards
     return yaml.safe_dump(tree, sort_keys=False, width=120)
+
+
+def _list_predicates(route: Route, host: str) -> list[str]:
+    predicates = [f"Host={host},{host}:*"]
+    if route.methods:
+        predicates.append(f"Method={','.join(route.methods)}")
+    if route.key_header:
+        predicates.append(f"Header={route.key_header},.+")
+    if route.operation:
+        predicates.append(f"Path={route.operation.build_wildcards()}")
+    return predicates
 
 
 def _has_breaker(contract: Contract) -> bool:
@@ -63,7 +76,7 @@ def _build_route(contract: Contract, address: Address, predicates: list[str], gu
         contract.lose("timeouts.total_ms", "Only the circuit breaker has a timeout for the whole call.")
     if retry := _build_retry(contract):
         filters.append({"name": "Retry", "args": retry})
-    route = {"id": contract.name, "uri": address.origin, "predicates": predicates}
+    route = {"uri": address.origin, "predicates": predicates}
     return route | {"filters": filters, "metadata": _build_timeouts(contract)}
 
 
@@ -74,10 +87,9 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     if not (statuses or contract.on_network_errors):
         contract.lose("retry.max_retries", "No retries: none of the statuses is supported.")
         return {}
-    unsafe_methods = ("POST", "PUT", "PATCH", "DELETE") if contract.is_idempotent(otherwise=ONLY_SAFE) else ()
     arguments: dict[str, Any] = {
         "retries": retries,
-        "methods": ",".join((*SAFE_METHODS, *unsafe_methods)),
+        "methods": ",".join(METHODS),  # only calls that may be repeated reach this route
         "statuses": ",".join(HTTPStatus(status).name for status in statuses),
         # By default, all of 5xx is retried.
         "series": "",

@@ -10,6 +10,7 @@ from . import units
 from .base import Contract, Dialect
 from .nginx import get_idle_timeout
 from .parts import take_token_bucket
+from .repeats import Repeats, describe_prohibition, list_forbidden, take_repeats
 from .shared_settings import Target, make_proxy_writer
 
 
@@ -18,6 +19,8 @@ def _render(targets: list[Target]) -> str:
     for contract, address in targets:
         # In names, a dot would start a new level.
         name = contract.name.replace(".", "_")
+        instead = "Tidies paths such as /a//b, unless the entry point has http.sanitizePath: false."
+        contract.lose("endpoint", instead, Severity.HINT)
         forced = contract.take_forced()
         kinds = {
             "rateLimit": _build_rate_limit(contract),
@@ -27,15 +30,34 @@ def _render(targets: list[Target]) -> str:
         chain = {f"{name}-{kind}": {kind: options} for kind, options in kinds.items() if options}
         router = {"entryPoints": ["providers"], "rule": f"Host(`{contract.name}`)", "service": name}
         http["routers"][name] = router | ({"middlewares": list(chain)} if chain else {})
+        if kinds["retry"] and not (repeats := take_repeats(contract)).is_unconditional:
+            http["routers"] |= _split_router(name, http["routers"][name], repeats)
         http["middlewares"] |= chain
         # A service without servers responds with 503.
         servers = (
             {} if forced == "open" else {"servers": [{"url": address.origin + address.safe_path, "preservePath": True}]}
         )
         http["services"][name] = {"loadBalancer": {**servers, "passHostHeader": False, "serversTransport": name}}
-        http["serversTransports"][name] = {"forwardingTimeouts": _build_timeouts(contract)}
+        http["serversTransports"][name] = _build_transport(contract)
     sections = {kind: section for kind, section in http.items() if section}
     return yaml.safe_dump({"http": sections}, sort_keys=False) if sections else "# No HTTP contract with an endpoint.\n"
+
+
+def _split_router(name: str, router: dict[str, Any], repeats: Repeats) -> dict[str, dict[str, Any]]:
+    """Move the retries to a child router. Routers side by side would each have their own limit and breaker."""
+    *shared_middlewares, retry = router["middlewares"]
+    routers = {
+        name: {"entryPoints": router["entryPoints"], "rule": router["rule"]},
+        f"{name}-Once": {"parentRefs": [name], "rule": "PathPrefix(`/`)", "priority": 1, "service": name},
+    }
+    if shared_middlewares:
+        routers[name]["middlewares"] = shared_middlewares
+    rules = [f"Method(`{method}`)" for method in repeats.always]
+    rules += [f"(Method(`{method}`) && HeaderRegexp(`{repeats.key_header}`, `.`))" for method in repeats.with_key]
+    if rules:
+        rule = " || ".join(rules)
+        routers[f"{name}-Retried"] = {"parentRefs": [name], "rule": rule, "middlewares": [retry], "service": name}
+    return routers
 
 
 def _build_retry(contract: Contract) -> dict[str, Any]:
@@ -45,10 +67,10 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     options: dict[str, Any] = {"attempts": retries + 1, "disableRetryOnNetworkError": not contract.on_network_errors}
     if contract.statuses:
         options["status"] = list(map(str, contract.statuses))
-        contract.lose("retry.max_retries", "Buffers requests up to its maxRequestBodyBytes.", Severity.HINT)
+        options["maxRequestBodyBytes"] = -1  # by default, larger requests are refused
     instead = "Once a request is sent, a network error is retried like 502, and a timeout like 504."
     contract.lose("retry.retry_on_network_errors", instead, Severity.HINT)
-    options["retryNonIdempotentMethod"] = contract.are_all_idempotent(otherwise="Doesn't retry POST and PATCH.")
+    options["retryNonIdempotentMethod"] = True
     contract.note_default("retry.delays_ms", "Retries immediately.")
     if contract.waits:
         options["initialInterval"] = units.format_simple(contract.waits[0])
@@ -78,6 +100,15 @@ def _build_rate_limit(contract: Contract) -> dict[str, Any]:
         return {}
     average, burst = bucket
     return {"average": average, "period": "1m", "burst": burst, "sourceCriterion": {"requestHost": True}}
+
+
+def _build_transport(contract: Contract) -> dict[str, Any]:
+    transport: dict[str, Any] = {"forwardingTimeouts": _build_timeouts(contract)}
+    if contract.peek("idempotent") is False or list_forbidden(contract):
+        transport["maxIdleConnsPerHost"] = -1
+        instead = "Reuses no connection: when one closes, Traefik would resend a read or a call with Idempotency-Key."
+        contract.assume("connections", instead, describe_prohibition(contract))
+    return transport
 
 
 def _build_timeouts(contract: Contract) -> dict[str, str]:

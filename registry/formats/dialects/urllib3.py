@@ -6,6 +6,7 @@ from typing import Any
 from registry.design.record.findings import Severity
 
 from .base import Contract, Dialect, make_writer
+from .repeats import note_unchecked_key, take_repeats
 from .waits import Curve
 
 RETRY_AFTER_STATUSES = frozenset({413, 429, 503})
@@ -39,9 +40,16 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         arguments |= {"connect": 0, "read": 0, "other": 0}
     arguments["status_forcelist"] = statuses
     arguments["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
-    # null allows all methods. Without this argument, POST is never retried.
-    if contract.are_all_idempotent(otherwise="Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only."):
-        arguments["allowed_methods"] = None
+    repeats = take_repeats(contract)
+    if repeats.with_key:
+        note_unchecked_key(contract)
+    # Both null and an empty list allow all methods.
+    arguments["allowed_methods"] = None
+    if repeats.never:
+        arguments["allowed_methods"] = repeats.always + repeats.with_key or ["NONE"]
+    if not repeats.is_unconditional:
+        # Other errors, such as those of TLS, are retried for all methods, even after the request was sent.
+        arguments["other"] = 0
     arguments |= _build_backoff(contract)
     return arguments | {"raise_on_status": False}
 

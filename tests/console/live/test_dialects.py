@@ -31,8 +31,8 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     assert all(library.label in page_text for library in DIALECTS)
     assert "Production: version 1.0, as it is live" in page_text
     assert (
-        ".NET (Http.Resilience) Supported At once nothing Retry on statuses, Connect timeout, Read timeout, Rate limit"
-        in page_text
+        ".NET (Http.Resilience) Supported (untested) At once nothing "
+        "Retry on statuses, Connect timeout, Read timeout, Rate limit" in page_text
     )
     assert "gRPC service config Supported None of these contracts" in page_text
 
@@ -104,4 +104,4 @@ def test_review_page_links_to_library_differences(
     assert "Check whether your library supports these settings" in text(page)
     link = f"{reverse('dialects', args=['orders-to-payments'])}?revision={review.version}"
     assert f'href="{link}"' in page.content.decode()
-    assert "Kong Basic At once nothing Retry on statuses, Delays, Attempt timeout" in text(client.get(link))
+    assert "Kong Basic (untested) At once nothing Retry on statuses, Delays, Attempt timeout" in text(client.get(link))

@@ -7,14 +7,20 @@ from pathlib import Path
 from registry.design.record.findings import Severity
 
 from ..base import Contract, Dialect, make_writer
+from ..repeats import name_policies
 from . import values
 from .values import Values
 
 
-def _make_dialect(name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str) -> Dialect:
+def _make_dialect(
+    name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str, *, sees_requests: bool = False
+) -> Dialect:
     def render(contracts: list[Contract]) -> str:
+        policies = {contract.name: contract for contract in contracts}
+        if not sees_requests:
+            policies = name_policies(contracts)
         # The table only contains slugs, numbers and booleans, so it can't end the literal around it.
-        table = json.dumps({contract.name: read(contract) for contract in contracts}, indent=2)
+        table = json.dumps({key: read(contract) for key, contract in policies.items()}, indent=2)
         return Path(__file__).with_name(f"{name}{ending}.txt").read_text().replace("TABLE", table)
 
     return Dialect(name, label, ending, "restart", how, make_writer(name, render))
@@ -22,7 +28,7 @@ def _make_dialect(name: str, label: str, ending: str, read: Callable[[Contract],
 
 def _read_for_got(contract: Contract) -> Values:
     contract.lose_breaker_and_limits()
-    retry_values = values.read_retries(contract, sees_methods=True)
+    retry_values = values.read_retries(contract) | values.read_methods(contract)
     if 413 in retry_values["statuses"]:
         contract.lose("retry.retry_on_statuses", "Retries 413 only if the response has Retry-After.", Severity.HINT)
     return retry_values | values.read_timeouts(contract, "connectMs", "readMs", "attemptMs", "totalMs")
@@ -31,7 +37,11 @@ def _read_for_got(contract: Contract) -> Values:
 def _read_for_axios(contract: Contract) -> Values:
     contract.lose_breaker_and_limits()
     contract.lose("retry.attempt_timeout_ms", "Once the response has started, it applies to pauses.", Severity.HINT)
-    return values.read_retries(contract, sees_methods=True) | values.read_timeouts(contract, "attemptMs", "totalMs")
+    return (
+        values.read_retries(contract)
+        | values.read_methods(contract)
+        | values.read_timeouts(contract, "attemptMs", "totalMs")
+    )
 
 
 def _read_for_cockatiel(contract: Contract) -> Values:
@@ -64,13 +74,21 @@ def _read_without_limits(contract: Contract) -> Values:
 
 
 GO_CALL = "Put it into a package, and call resilience.Do(ctx, contract, send). send returns the status of the response."
-GOT = _make_dialect("got", "got (Node.js)", ".mjs", _read_for_got, "Import it, and call got(url, options(contract)).")
+GOT = _make_dialect(
+    "got",
+    "got (Node.js)",
+    ".mjs",
+    _read_for_got,
+    "Import it, and call got(url, options(contract)).",
+    sees_requests=True,
+)
 AXIOS_RETRY = _make_dialect(
     "axios-retry",
     "axios-retry (Node.js)",
     ".mjs",
     _read_for_axios,
     "Import it. client(contract) returns an axios instance.",
+    sees_requests=True,
 )
 COCKATIEL = _make_dialect(
     "cockatiel",

@@ -4,8 +4,9 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from ..base import ONLY_SAFE, Contract
+from ..base import Contract
 from ..parts import take_breaker, take_limit
+from ..repeats import take_repeats
 
 Values = dict[str, Any]
 RANDOM_SHARES = {"full": 1, "equal": 0.5}
@@ -17,21 +18,29 @@ TIMEOUTS = {
 }
 
 
-def read_retries(contract: Contract, *, sees_methods: bool = False) -> Values:
+def read_retries(contract: Contract) -> Values:
     """`delaysMs` has the longest wait before each retry, and `jitter` is the share of it that is random."""
     count = contract.take_retries()
     waits = contract.take("retry.delays_ms") or [0]
     if count:
         contract.note_default("retry.delays_ms", "Retries immediately.")
-        contract.are_all_idempotent(otherwise=ONLY_SAFE if sees_methods else "Retries every call that you pass to it.")
-    may_repeat_all = bool(contract.peek("idempotent")) and not contract.unrepeatable_paths
     return {
         "delaysMs": (waits + waits[-1:] * count)[:count],
         "jitter": RANDOM_SHARES.get(contract.take("retry.jitter"), 0),
         "statuses": contract.statuses,
         "networkErrors": contract.on_network_errors,
-        **({"idempotent": may_repeat_all} if sees_methods else {}),
     }
+
+
+def read_methods(contract: Contract) -> Values:
+    """`methods` are always retried, and `keyedMethods` if the request has the header `keyHeader`."""
+    if not contract.is_retried():
+        return {"methods": [], "keyedMethods": []}
+    repeats = take_repeats(contract)
+    methods: Values = {"methods": repeats.always, "keyedMethods": repeats.with_key}
+    if repeats.with_key:
+        methods["keyHeader"] = repeats.key_header.lower()
+    return methods
 
 
 def read_timeouts(contract: Contract, *supported: str) -> Values:

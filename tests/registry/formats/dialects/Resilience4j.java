@@ -13,7 +13,7 @@ import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.io.FileSystemResource;
 
-/** Reads files as Spring Boot does, and prints a line for each: attempts, calls until the breaker opens, its state, waits. */
+/** Reads files as Spring Boot does, and prints a line for each: attempts, calls until the breaker opens, its state after slow successes, waits. */
 class Resilience4j {
     static final int DRAWS = 2_000, MOST_CALLS = 1_000;
 
@@ -34,13 +34,17 @@ class Resilience4j {
         var config = breakers.createCircuitBreakerConfig(
             name, breakers.getInstances().get(name), new CompositeCustomizer<>(List.of()));
         var breaker = CircuitBreaker.of(name, config);
-        var first = breaker.getState();
+        var slowBreaker = CircuitBreaker.of(name, config);
+        for (var call = 0; call < MOST_CALLS; call++) {
+            slowBreaker.onSuccess(61, TimeUnit.SECONDS);
+        }
+        var state = slowBreaker.getState();
         var calls = 0;
         while (breaker.getState() == CircuitBreaker.State.CLOSED && calls < MOST_CALLS) {
             calls++;
             breaker.onError(1, TimeUnit.MILLISECONDS, new RuntimeException("down"));
         }
-        var line = new StringBuilder("%d %d %s".formatted(retry.getMaxAttempts(), calls, first));
+        var line = new StringBuilder("%d %d %s".formatted(retry.getMaxAttempts(), calls, state));
         for (var attempt = 1; attempt < retry.getMaxAttempts(); attempt++) {
             var number = attempt;
             var waits = LongStream.range(0, DRAWS)

@@ -28,6 +28,8 @@ class SmallRye {
         @Produces @Identifier("growing") static final Guard GROWING = buildGuard();
         @Produces @Identifier("equal") static final Guard EQUAL = buildGuard();
         @Produces @Identifier("never") static final Guard NEVER = buildGuard();
+        @Produces @Identifier("forbidden") static final Guard FORBIDDEN = buildGuard();
+        @Produces @Identifier("forbidden_repeatable") static final Guard REPEATABLE = buildGuard();
     }
 
     @ApplicationScoped
@@ -37,6 +39,8 @@ class SmallRye {
         @ApplyGuard("growing") public String growing() { return call(); }
         @ApplyGuard("equal") public String equal() { return call(); }
         @ApplyGuard("never") public String never() { return call(); }
+        @ApplyGuard("forbidden") public String forbidden() { return call(); }
+        @ApplyGuard("forbidden_repeatable") public String repeatable() { return call(); }
 
         String call() {
             calls.add(System.nanoTime());
@@ -64,7 +68,7 @@ class SmallRye {
     public static void main(String[] arguments) {
         try (var container = buildContainer().initialize()) {
             var client = container.select(Client.class).get();
-            for (var method : List.<Runnable>of(client::growing, client::equal, client::never)) {
+            for (var method : List.<Runnable>of(client::growing, client::equal, client::never, client::forbidden, client::repeatable)) {
                 try {
                     method.run();
                 } catch (IllegalStateException expected) {

@@ -38,11 +38,8 @@ def read_haproxy(text, requested):
 
 def read_traefik(text, requested):
     http = yaml.safe_load(text)["http"]
-    used = {
-        kind: config
-        for name in http["routers"][NAME].get("middlewares", ())
-        for kind, config in http["middlewares"][name].items()
-    }
+    names = [name for router in http["routers"].values() for name in router.get("middlewares", ())]
+    used = {kind: config for name in names for kind, config in http["middlewares"][name].items()}
     retry, limits = used.get("retry", {}), http["serversTransports"][NAME]["forwardingTimeouts"]
     behavior = describe_retry(
         retry.get("attempts", 1) - 1, retry.get("status", ()), not retry.get("disableRetryOnNetworkError")
@@ -57,7 +54,7 @@ def read_traefik(text, requested):
 
 
 def read_spring_cloud_gateway(text, requested):
-    [route] = yaml.safe_load(text)["spring"]["cloud"]["gateway"]["server"]["webflux"]["routes"]
+    route, *_ = yaml.safe_load(text)["spring"]["cloud"]["gateway"]["server"]["webflux"]["routes"]
     filters, limits = {entry["name"]: entry["args"] for entry in route["filters"]}, route.get("metadata", {})
     behavior = {
         "retry.max_retries": 0,

@@ -85,6 +85,8 @@ def read_dotnet(text: str, requested: Behavior) -> Behavior:
     assert sampling >= 2 * attempt
     retries = retry.get("MaxRetryAttempts", 3)
     assert retries >= 1
+    if parse_ms(retry.get("Delay"), 0) >= total and retry.get("ShouldRetryAfterHeader") is False:
+        retries = 0
     factor = 2 if retry.get("BackoffType", "Exponential") == "Exponential" else 1
     waits = list_backoff_delays(
         parse_ms(retry.get("Delay"), 2_000) or 0, factor, parse_ms(retry.get("MaxDelay"), 10**12) or 0, retries
@@ -206,7 +208,8 @@ def read_envoy(text: str, requested: Behavior) -> Behavior:
     static = yaml.safe_load(text)["static_resources"]
     [cluster] = static["clusters"]
     manager = static["listeners"][0]["filter_chains"][0]["filters"][0]["typed_config"]
-    route = manager["route_config"]["virtual_hosts"][0]["routes"][0]
+    [host] = manager["route_config"]["virtual_hosts"]
+    route = host["routes"][0]
     action = route["route"]
     total = parse_ms(action.get("timeout"), 15_000) or None
     silence = parse_ms(action.get("idle_timeout"), 300_000) or 0
@@ -224,7 +227,7 @@ def read_envoy(text: str, requested: Behavior) -> Behavior:
             "circuit_breaker.window_seconds": "intervals",
             "circuit_breaker.open_seconds": (parse_ms(outliers.get("base_ejection_time"), 30_000) or 0) / 1_000,
         }
-    if limit := route.get("typed_per_filter_config", {}).get("envoy.filters.http.local_ratelimit"):
+    if limit := (host | route).get("typed_per_filter_config", {}).get("envoy.filters.http.local_ratelimit"):
         behavior |= _read_bucket(limit["token_bucket"], requested)
     return behavior
 
@@ -263,7 +266,7 @@ def _describe_buckets(requested: Behavior) -> Behavior:
 
 def read_istio(text: str, requested: Behavior) -> Behavior:
     objects = {resource["kind"]: resource["spec"] for resource in yaml.safe_load_all(text)}
-    [subset], [route, _] = objects["DestinationRule"]["subsets"], objects["VirtualService"]["http"]
+    [subset], [route, *_] = objects["DestinationRule"]["subsets"], objects["VirtualService"]["http"]
     assert route["route"][0]["destination"]["subset"] == subset["name"]
     traffic, retries = subset.get("trafficPolicy", {}), route["retries"]
     attempts = retries["attempts"]
@@ -287,7 +290,9 @@ def read_istio(text: str, requested: Behavior) -> Behavior:
 
 
 def read_gateway_api(text: str, requested: Behavior) -> Behavior:
-    [rule] = next(resource for resource in yaml.safe_load_all(text) if resource["kind"] == "HTTPRoute")["spec"]["rules"]
+    rule, *_ = next(resource for resource in yaml.safe_load_all(text) if resource["kind"] == "HTTPRoute")["spec"][
+        "rules"
+    ]
     retry, timeouts = rule.get("retry", {}), rule.get("timeouts", {})
     codes = retry.get("codes", [])
     assert len(codes) == len(set(codes)) and all(code >= 400 for code in codes)

@@ -39,12 +39,19 @@ class Proxy:
     connect: Callable[[], socket.socket]
     log: Path
 
-    def query(self, contract: str = "payments-api", method: str = "GET", path: str = "/") -> ProxyResponse:
+    def query(
+        self,
+        contract: str = "payments-api",
+        method: str = "GET",
+        path: str = "/",
+        headers: Mapping[str, str] | None = None,
+        body: bytes = b"",
+    ) -> ProxyResponse:
         """Send a request to a contract's provider, on a new connection."""
         connection = http.client.HTTPConnection(contract, timeout=30)
         connection.sock = self.connect()
         try:
-            connection.request(method, path)
+            connection.request(method, path, body or None, headers or {})
             response = connection.getresponse()
             return ProxyResponse(response.status, response.read(), dict(response.getheaders()))
         finally:
@@ -132,11 +139,13 @@ def haproxy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[P
 @contextmanager
 def traefik(text: str, home: Path) -> Iterator[Proxy]:
     port, file = _find_free_port(), home / "routes.yaml"
-    file.write_text(text)
+    routes = yaml.safe_load(text)
+    routes["http"]["routers"]["ready"] = {"rule": "Host(`ready`)", "service": "noop@internal"}
+    file.write_text(yaml.safe_dump(routes))
     options = [f"--entrypoints.providers.address=127.0.0.1:{port}", f"--providers.file.filename={file}"]
     with _serve([find_program("traefik"), "--global.checknewversion=false", *options], port, home) as proxy:
         # It listens before it has read the file.
-        _wait_until(lambda: proxy.query("forced").status == 503, proxy.log)
+        _wait_until(lambda: proxy.query("ready").status != 404, proxy.log)
         yield proxy
 
 

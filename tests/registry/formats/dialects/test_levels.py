@@ -1,6 +1,7 @@
 """Supported dialects write operations, budgets, triggers and concurrency limits. Basic ones report them as losses."""
 
 import json
+import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
@@ -10,7 +11,7 @@ import grpc
 import pytest
 import yaml
 
-from registry.delivery.document import compile_settings
+from registry.delivery.document import compile_settings, extract_served_part
 from registry.design.record import documents
 from registry.formats.dialects import DIALECTS, Dialect
 
@@ -62,7 +63,7 @@ def test_operations_are_written_or_reported_by_level(dialect: Dialect) -> None:
 def test_one_unrepeatable_operation_stops_all_retries_of_writes_in_a_basic_dialect(name: str) -> None:
     payout = {"operation": "payout", "path": "/payouts", "idempotent": False}
     rendering = render_sample(name, {"contracts.0.idempotent": True, "contracts.0.policy.operations": [payout]})
-    assert rendering.text == render_sample(name, {"contracts.0.idempotent": None}).text
+    assert not re.search("POST|PUT|DELETE", rendering.text)
     assert rendering.text != render_sample(name, {"contracts.0.idempotent": True}).text
     assert "Must never be repeated: /payouts" in [loss.stated_value for loss in rendering.losses]
 
@@ -116,7 +117,7 @@ def test_operations_share_the_rate_limit_in_envoy(tmp_path: Path) -> None:
 
 def test_envoy_reports_a_path_that_it_cannot_match_and_a_connect_timeout() -> None:
     operations = [
-        {"operation": "file", "path": "/files/{name}.csv"},
+        {"operation": "file", "path": "/files/$latest"},
         {"operation": "far", "path": "/far", "timeouts": {"connect_ms": 9_000}},
     ]
     losses = get_losses(render_sample("envoy", {"contracts.0.policy.operations": operations}))
@@ -158,7 +159,8 @@ def test_istio_gets_a_route_for_the_operation_before_the_contracts() -> None:
 def test_gateway_api_gets_a_rule_for_the_operation_and_a_budget() -> None:
     route, _, budget = yaml.safe_load_all(render_sample("gateway-api", WITH_OPERATION).text)
     rule = route["spec"]["rules"][0]
-    assert rule["matches"] == [{"path": {"type": "Exact", "value": "/v1/shop.Stock/Export"}}]
+    paths = {(match["path"]["type"], match["path"]["value"]) for match in rule["matches"]}
+    assert paths == {("Exact", "/v1/shop.Stock/Export"), ("Exact", "/v1/shop.Stock/Export/")}
     assert (rule["backendRefs"][0]["name"], rule["retry"]["attempts"]) == ("payment-service", 1)
     assert budget["spec"]["retryConstraint"] == {
         "budget": {"percent": 20, "interval": "10s"},
@@ -175,3 +177,27 @@ def test_libraries_get_instances_for_the_operation_and_a_concurrency_limit() -> 
     dotnet = json.loads(render_sample("dotnet", WITH_OPERATION).text)["Resilience"]
     assert dotnet["payments-api-export"]["TotalRequestTimeout"] == {"Timeout": "00:01:00"}
     assert dotnet["payments-api"]["RateLimiter"]["DefaultRateLimiterOptions"]["PermitLimit"] == 40
+
+
+@pytest.mark.parametrize(("methods", "reads_only"), [(["GET"], True), (["GET", "POST"], None), ([], None)])
+@pytest.mark.parametrize("policies", [[], [{"operation": "get"}]])
+def test_settings_say_whether_a_contract_lists_only_reads(methods, reads_only, policies) -> None:
+    operations = [{"name": method.lower(), "method": method, "path": "/a"} for method in methods]
+    contract = {"name": "api", "protocol": "rest", "idempotent": True, "operations": operations}
+    record = documents.parse({"contracts": [contract | {"policy": {"operations": policies}}]})
+    settings = compile_settings(record, "production")
+    assert settings["contracts"]["api"].get("reads_only") is reads_only
+    assert compile_settings(extract_served_part(record, "production"), "production") == settings
+
+
+@pytest.mark.parametrize(("idempotent", "attempts"), [(True, 3), (False, 1), (None, 1)])
+def test_grpc_only_repeats_calls_that_are_marked_as_idempotent(idempotent: bool | None, attempts: int) -> None:
+    settings = compile_contracts(stock=({"retry": RETRY}, ""))
+    settings["contracts"]["stock"]["idempotent"] = idempotent
+    with (
+        flaky.serve_grpc(failures=99) as provider,
+        open_channel(provider, render("grpc-service-config", settings).text) as channel,
+        pytest.raises(grpc.RpcError),
+    ):
+        channel.unary_unary("/Stock/Get")(b"1", timeout=30)
+    assert len(provider.asked_at) == attempts

@@ -19,6 +19,7 @@ from .certificates import Authority
 from .test_dialects import render, render_sample, retry_changes
 
 PROXIES = {"envoy": proxies.envoy, "nginx": proxies.nginx, "haproxy": proxies.haproxy}
+GRPC_KEY = (("idempotency-key", "order-7"),)
 Start = Callable[..., AbstractContextManager[proxies.Proxy]]
 
 
@@ -105,6 +106,25 @@ def test_envoy_retries_every_call_where_many_fail_at_once(tmp_path: Path) -> Non
     assert answers == [200] * 40
 
 
+def test_envoy_accepts_the_patterns_of_paths_of_every_length(tmp_path: Path) -> None:
+    """One regular expression that is too large would make it refuse all routes."""
+    paths = [f"/{unit * count}" for unit in ("a", "ks", "{id}/", "{id}.s/", "{id}:") for count in range(1, 100, 3)]
+    paths = [path for path in paths if len(path) < 150]
+    operations = [{"operation": f"call-{n}", "path": path, "idempotent": False} for n, path in enumerate(paths)]
+    with flaky.serve_http() as provider:
+        changes = with_provider_url(f"http://127.0.0.1:{provider.port}", {"contracts.0.policy.operations": operations})
+        with proxies.envoy(render_sample("envoy", changes).text, tmp_path) as proxy:
+            assert proxy.query().status == 200
+
+
+def test_traefik_has_one_limit_for_calls_with_and_without_retries(tmp_path: Path) -> None:
+    limit = {"contracts.0.policy.rate_limit": {"requests_per_minute": 2}}
+    with flaky.serve_http() as provider:
+        text = render_sample("traefik", with_provider_url(f"http://127.0.0.1:{provider.port}", limit)).text
+        with proxies.traefik(text, tmp_path) as proxy:
+            assert [proxy.query(method=method).status for method in ("GET", "POST", "GET")] == [200, 200, 429]
+
+
 def test_envoy_reaches_a_provider_without_ipv6(tmp_path: Path) -> None:
     """`localhost` also has an IPv6 address, on which this provider doesn't listen."""
     with flaky.serve_http() as provider:
@@ -120,7 +140,7 @@ def test_envoy_retries_grpc_errors(tmp_path: Path) -> None:
     with flaky.serve_grpc(failures=3) as provider:
         text = render_sample("envoy", with_provider_url(f"http://127.0.0.1:{provider.port}", changes)).text
         with proxies.envoy(text, tmp_path) as proxy, open_channel(proxy) as channel:
-            assert channel.unary_unary("/Stock/Get")(b"1", timeout=20) == b"1"
+            assert channel.unary_unary("/Stock/Get")(b"1", timeout=20, metadata=GRPC_KEY) == b"1"
     assert len(provider.asked_at) == 4
 
 
@@ -143,7 +163,7 @@ def test_envoy_does_not_retry_a_grpc_code_the_design_leaves_out(tmp_path: Path) 
             open_channel(proxy) as channel,
             pytest.raises(grpc.RpcError) as raised,
         ):
-            channel.unary_unary("/Stock/Get")(b"1", timeout=20)
+            channel.unary_unary("/Stock/Get")(b"1", timeout=20, metadata=GRPC_KEY)
     assert raised.value.code() == grpc.StatusCode.INTERNAL
     assert len(provider.asked_at) == 1
 

@@ -26,8 +26,8 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
 
 @pytest.fixture(scope="module")
 def java_output(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
-    """The results for each case: the attempts, the calls until the circuit breaker opens, its initial state, and the
-    range of each delay.
+    """The results for each case: the attempts, the calls until the circuit breaker opens, its state after slow
+    successes, and the range of each delay.
     """
     home = tmp_path_factory.mktemp("resilience4j")
     for name, (retry, forced) in CASES.items():
@@ -69,6 +69,8 @@ def test_attempts_and_delays_match_the_design(
         assert maximum - maximum / 20 <= longest <= maximum
 
 
-def test_breaker_opens_after_the_minimum_calls(java_output: dict[str, list[str]]) -> None:
+def test_breaker_opens_after_the_minimum_of_failures_but_not_after_slow_successes(
+    java_output: dict[str, list[str]],
+) -> None:
     assert java_output["full"][1:3] == ["20", "CLOSED"]
     assert java_output["forced"][1:3] == ["0", "FORCED_OPEN"]
