@@ -64,7 +64,7 @@ def list_export_errors(files: dict[str, dict[str, Any]]) -> dict[str, str]:
     return _run_script("@asyncapi/parser", "exports.mjs", files)
 
 
-def run_node_calls(dialect: str, text: str, calls: list[tuple[str, str]]) -> list[int]:
+def run_node_calls(dialect: str, text: str, calls: list[dict[str, Any]]) -> list[int]:
     """Make calls with a library for Node.js and the file that was written for it."""
     return list(_run_script(dialect, "modules.mjs", {"dialect": dialect, "text": text, "calls": calls})["statuses"])
 

@@ -1,17 +1,12 @@
 """The real libraries follow the files that are written for them."""
 
-import os
-import shutil
-import subprocess
 from typing import Any
 
 import httpx
 import pytest
 import tenacity
 
-from tests import tools
-from tests.programs import find_program
-
+from .callers import CALLERS, Request
 from .cases import check_cases
 
 
@@ -30,9 +25,9 @@ def has_waited(providers):
         ("cockatiel", "slow-attempt slow-call breaker forced"),
     ],
 )
-def test_node_libraries_follow_their_files(dialect, extra_cases):
+def test_node_libraries_follow_their_files(dialect, extra_cases, tmp_path):
     with check_cases(dialect, extra_cases) as (text, calls, statuses, providers):
-        statuses += tools.run_node_calls(dialect, text, calls)
+        statuses += CALLERS[dialect](text, [Request(*call) for call in calls], tmp_path)
     assert has_waited(providers)
 
 
@@ -52,18 +47,11 @@ def test_tenacity_follows_its_file():
 @pytest.mark.long("formats")
 @pytest.mark.parametrize(("dialect", "extra_cases"), [("failsafe-go", "limited"), ("gobreaker", "")])
 def test_go_libraries_follow_their_files(dialect, extra_cases, tmp_path):
-    go, folder = find_program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")
-    (folder / "resilience").mkdir()
     with check_cases(dialect, f"slow-attempt slow-call breaker forced {extra_cases}") as (
         text,
         calls,
         statuses,
         providers,
     ):
-        (folder / "resilience" / "generated.go").write_text(text)
-        command = [go, "run", "-gcflags=all=-N -l -dwarf=false", ".", *(part for call in calls for part in call)]
-        statuses += map(
-            int,
-            subprocess.check_output(command, cwd=folder, env=os.environ | {"CGO_ENABLED": "0"}, timeout=300).split(),
-        )
+        statuses += CALLERS[dialect](text, [Request(*call) for call in calls], tmp_path)
     assert has_waited(providers)
