@@ -93,7 +93,7 @@ def list_forbidden(contract: Contract) -> list[Mapping[str, Any]]:
 def read_operation_repeats(contract: Contract, operation: Mapping[str, Any]) -> Repeats:
     common = read_repeats(contract)
     permissions = common.permissions
-    if (method := operation.get("method")) in permissions:
+    if (method := operation.get("method", "")) in permissions:
         permissions = {method: permissions[method]}
     if is_forbidden(contract, operation):
         permissions = dict.fromkeys(permissions, Permission.NEVER)
