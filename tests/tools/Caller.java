@@ -13,12 +13,15 @@ public class Caller {
     RestClient client = context.getBean(RestClient.Builder.class).build();
     String url = context.getEnvironment().getProperty("provider");
     Runnable call = () -> {
+      boolean isGood = true;
       try {
         client.get().uri(url).retrieve().toBodilessEntity();
       } catch (RestClientException failure) {
-        // Micrometer has counted it.
+        isGood = false;
       }
+      System.out.println("call " + System.currentTimeMillis() + " " + url + " " + isGood);
     };
-    Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(call, 0, 20, TimeUnit.MILLISECONDS);
+    var pool = Executors.newCachedThreadPool();
+    Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(() -> pool.execute(call), 0, 100, TimeUnit.MILLISECONDS);
   }
 }
