@@ -1,7 +1,8 @@
 """The form with the values of one policy, which changes and overrides share."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from copy import deepcopy
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
@@ -44,6 +45,8 @@ class PolicyForm:
     contract: Contract
     operation: str
     posted: Params
+    preset: Params = field(default_factory=dict)
+    """A patch that the form starts with. What it says about other policies is sent unchanged."""
 
     @classmethod
     def build(cls, record: DesignRecord, environment: Environment, query: Params, posted: Params) -> "PolicyForm":
@@ -67,8 +70,29 @@ class PolicyForm:
                 parts.setdefault(part, {})[spec.name] = None if is_cleared else parse_control(spec, typed)
         if forced := self.posted.get("circuit_breaker.forced"):
             parts.setdefault("circuit_breaker", {})["forced"] = forced
-        contract_patch = {"operations": {self.operation: parts}} if self.operation else parts
-        return {"contracts": {self.contract.name: contract_patch}} if parts else {}
+        contracts = deepcopy(self.preset.get("contracts", {}))
+        if not parts and not contracts:
+            return {}
+        own = contracts.setdefault(self.contract.name, {})
+        if self.operation:
+            own = own.setdefault("operations", {}).setdefault(self.operation, {})
+        for part in FIELDS:
+            own.pop(part, None)
+        own |= parts
+        return {"contracts": contracts}
+
+    def start_from(self, patch: Params) -> "PolicyForm":
+        """Return the form as if the values of the patch had been typed."""
+        own = patch.get("contracts", {}).get(self.contract.name, {})
+        if self.operation:
+            own = own.get("operations", {}).get(self.operation, {})
+        policy = self._narrow(self.contract).policy
+        texts = {}
+        for part, spec in self._iter_specs():
+            if spec.name in own.get(part, {}):
+                texts[f"{part}.{spec.name}"] = format_for_control(spec, own[part][spec.name])
+                texts[f"was:{part}.{spec.name}"] = format_for_control(spec, getattr(getattr(policy, part), spec.name))
+        return replace(self, posted={**texts, **self.posted}, preset=patch)
 
     def require_patch(self) -> dict[str, Any]:
         if patch := self.parse_patch():

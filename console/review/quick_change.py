@@ -15,12 +15,13 @@ from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.listings import clean_param
 from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
+from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.delivery.overrides import patch_design
+from registry.delivery.overrides import patch_design, to_design_patch
 from registry.design.record import DesignRecord, documents
 from registry.design.record.policy import LIVE_PARTS
-from registry.models import Environment, Integration, Revision
+from registry.models import Environment, Integration, Override, Revision
 from registry.services import coverage
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
@@ -29,7 +30,7 @@ from registry.services.review import quick_changes
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
 
-TARGET_PARAMS = ("environment", "contract", "operation")
+TARGET_PARAMS = ("environment", "contract", "operation", "override")
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -64,7 +65,15 @@ def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple
     if integration.in_force is None or integration.state == Integration.State.RETIRED:
         raise Http404("No settings are live.")
     environment = get_object_or_404(Environment, slug=params["environment"])
-    return integration, PolicyForm.build(subject.get_revision(integration, "").record, environment, params, params)
+    record = subject.get_revision(integration, "").record
+    if not params.get("override"):
+        return integration, PolicyForm.build(record, environment, params, params)
+    key = parse_number(params["override"]) or 0
+    override = get_object_or_404(Override, pk=key, integration=integration, environment=environment)
+    patch = to_design_patch(record, override.patch)
+    contract = params.get("contract") or next(iter(patch.get("contracts", ())), "")
+    params = {"change_note": override.reason, **params, "contract": contract}
+    return integration, PolicyForm.build(record, environment, params, params).start_from(patch)
 
 
 def _send(request: PageRequest, integration: Integration, form: PolicyForm, identity: Identity | None) -> HttpResponse:

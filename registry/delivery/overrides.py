@@ -3,6 +3,7 @@ rules, or for good. Pure functions.
 """
 
 from collections.abc import Iterator, Mapping
+from copy import deepcopy
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -80,6 +81,26 @@ def patch_design(record: DesignRecord, environment: str, patch: Patch) -> dict[s
                 values[name] = value
         _patch_policy(policy, {"operations": parts.get("operations", {})})
     return document
+
+
+def to_design_patch(record: DesignRecord, patch: Patch) -> dict[str, Any]:
+    """Return an override's patch for `patch_design`. A design can't force a breaker, and names each lowered retry."""
+    contracts = {}
+    for contract in record.contracts:
+        parts = deepcopy(patch["contracts"].get(contract.name, {}))
+        parts.get("circuit_breaker", {}).pop("forced", None)
+        policy = dump(contract.policy)
+        _lower_retries_of_operations(policy, parts.get("retry", {}).get("max_retries"))
+        patched, parts["operations"] = parts.get("operations", {}), {}
+        for before, after in zip(contract.policy.operations, policy.get("operations", ()), strict=True):
+            own = patched.get(before.operation, {})
+            if (retries := after.get("retry", {}).get("max_retries")) != before.retry.max_retries:
+                own.setdefault("retry", {}).setdefault("max_retries", retries)
+            if own:
+                parts["operations"][before.operation] = own
+        if stated := {part: values for part, values in parts.items() if values}:
+            contracts[contract.name] = stated
+    return {"contracts": contracts} if contracts else {}
 
 
 def _follow_read_timeout(policy: Patch, parts: Patch) -> None:

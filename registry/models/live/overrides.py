@@ -86,6 +86,12 @@ class Override(models.Model):
         )
 
     @property
+    def has_values(self) -> bool:
+        """Whether it does more than force breakers, which a design can't."""
+        contracts = self.patch["contracts"].values()
+        return any(values.keys() - {"forced"} for parts in contracts for values in parts.values())
+
+    @property
     def is_running(self) -> bool:
         return self.ended_at is None
 
