@@ -3,11 +3,12 @@
 import hashlib
 import itertools
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .alerts import Alert
+from .alerts import ALL_ALERTS, Alert
 from .outages import is_about_outage
 from .routes import Plan, Route, build_plan
 from .subject import MonitoredEnvironment, Subject
@@ -18,10 +19,23 @@ UNROUTED = "unrouted"
 """The receiver of alerts that no route of the record covers. It notifies nobody."""
 REGISTRY = "integration registry"
 GROUP_BY = ["integration", "environment", "alertname", "severity"]
-ANNOTATIONS = "".join(f"{{{{ .Annotations.{name} }}}}\n" for name in ("summary", "description", "record"))
-RESOLVED = '{{ if eq .Status "resolved" }}Resolved: {{ end }}'
-TEXT = f"{{{{ range .Alerts }}}}{RESOLVED}{ANNOTATIONS}{{{{ end }}}}"
-SUMMARIES = "{{ range $index, $alert := .Alerts }}{{ if $index }}; {{ end }}{{ $alert.Annotations.summary }}{{ end }}"
+OWN_ALERTS = [f'alertname=~"{"|".join(sorted(set(ALL_ALERTS)))}"', 'metric=~".+"']
+"""Other people's alerts have a label `integration` too. A route that matched them would take them from the root."""
+_LINK = "{{ or .Annotations.problem .Annotations.record }}"
+_RESOLVED = '{{ if eq .Status "resolved" }}Resolved: {{ end }}'
+_CURRENT = "or .Alerts.Firing .Alerts"
+"""Alerts that have ended are only listed when all have."""
+TEXT = (
+    f"{{{{ range {_CURRENT} }}}}{_RESOLVED}"
+    f"{{{{ .Annotations.summary }}}}\n{{{{ .Annotations.description }}}}\n{_LINK}\n{{{{ end }}}}"
+)
+HEADLINE = f"{{{{ with index ({_CURRENT}) 0 }}}}{_RESOLVED}{{{{ .Annotations.summary }}}}{{{{ end }}}}"
+PROBLEM_URL = f"{{{{ with index ({_CURRENT}) 0 }}}}{_LINK}{{{{ end }}}}"
+SUMMARIES = (
+    f'{{{{ $last := "" }}}}{{{{ range {_CURRENT} }}}}'
+    "{{ if ne .Annotations.summary $last }}{{ if $last }}; {{ end }}{{ .Annotations.summary }}{{ end }}"
+    "{{ $last = .Annotations.summary }}{{ end }}"
+)
 URGENCY = (
     '{{ if eq .CommonLabels.severity "medium" "low" }}warning{{ else if eq .CommonLabels.severity "high" }}error'
     "{{ else }}critical{{ end }}"
@@ -39,10 +53,58 @@ class Configuration:
     receivers: list[dict[str, Any]]
 
 
+@dataclass(frozen=True, slots=True)
+class _OutageRoute:
+    slug: str
+    route: dict[str, Any]
+    siblings: list[dict[str, Any]]
+    covered: set[tuple[str, str]]
+    others: set[tuple[str, str]]
+    """These two have the metric and the severity of each alert of the integration."""
+
+
+class SharedOutages:
+    """Alertmanager only groups within a route. Callers of one provider that notify the same people need to share it."""
+
+    def __init__(self) -> None:
+        self.by_audience: dict[tuple[str, str], list[_OutageRoute]] = defaultdict(list)
+
+    def add(self, subject: Subject, plan: Plan, child_routes: list[dict[str, Any]]) -> None:
+        if len(subject.providers) != 1:
+            return
+        grouped = {child["receiver"]: child for child in child_routes if "group_by" in child}
+        for route, alerts in _group_by_receiver(plan):
+            receiver = _name_receiver(route)
+            if covered := {(alert.metric, alert.severity) for alert in alerts if is_about_outage(alert)}:
+                others = {(alert.metric, alert.severity) for alert in plan.alerts} - covered
+                member = _OutageRoute(subject.slug, grouped[receiver], child_routes, covered, others)
+                self.by_audience[subject.providers[0], receiver].append(member)
+
+    def merge(self) -> Iterator[dict[str, Any]]:
+        """Yield the shared routes, and take what they replace out of the integrations' own."""
+        for candidates in self.by_audience.values():
+            metrics, severities = map(set, zip(*set().union(*(member.covered for member in candidates)), strict=True))
+            matched = set(itertools.product(metrics, severities))
+            members = [member for member in candidates if matched.isdisjoint(member.others)]
+            if len(members) < 2:
+                continue
+            for member in members:
+                member.siblings.remove(member.route)
+            matchers = [
+                _match_one_of("integration", (member.slug.replace(".", "[.]") for member in members)),
+                _match_one_of("alertname", ALL_ALERTS),
+                _match_one_of("metric", metrics),
+                _match_one_of("severity", severities),
+                *(matcher for matcher in members[0].route["matchers"] if matcher.startswith("environment")),
+            ]
+            yield members[0].route | {"matchers": matchers, "group_by": ["environment"]}
+
+
 def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool = True) -> Configuration:
     receivers: dict[str, dict[str, Any]] = {UNROUTED: {"name": UNROUTED}}
     routes: list[dict[str, Any]] = []
     comments: list[str] = []
+    shared_outages = SharedOutages()
     for subject in subjects:
         alert_plan = build_plan(subject)
         has_shared_secret = with_shared_slack and subject.has_shared_slack_secret
@@ -50,7 +112,10 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
         for route in alert_plan.routes:
             receivers[_name_receiver(route)] = _build_receiver(route, has_shared_secret=has_shared_secret)
         if child_routes := list(_list_routes(alert_plan, subject.environments)):
-            routes.append({"matchers": [f'integration="{subject.slug}"'], "routes": child_routes})
+            routes.append({"matchers": [f'integration="{subject.slug}"', *OWN_ALERTS], "routes": child_routes})
+            shared_outages.add(subject, alert_plan, child_routes)
+    shared_routes = list(shared_outages.merge())
+    routes = [*shared_routes, *(route for route in routes if route["routes"])]
     return Configuration(comments, routes, [receivers[name] for name in sorted(receivers)])
 
 
@@ -80,7 +145,7 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
         "send_resolved": True,
     }
     route = {
-        "matchers": ['integration!=""'],
+        "matchers": ['integration!=""', *OWN_ALERTS],
         "receiver": UNROUTED,
         "group_by": GROUP_BY,
         "continue": True,
@@ -125,7 +190,7 @@ def _build_route(
 
 
 def _match_one_of(label: str, values: Iterable[str]) -> str:
-    """Return a matcher. The values only consist of letters, digits, underscores and colons."""
+    """Return a matcher. The values need no escaping."""
     return f'{label}=~"{"|".join(sorted(set(values)))}"'
 
 
@@ -137,10 +202,11 @@ def _build_receiver(route: Route, *, has_shared_secret: bool) -> dict[str, Any]:
     configs: list[dict[str, Any]]
     if route.channel == "pagerduty":
         configs = [{"routing_key_file": _get_secret_path(route), "severity": URGENCY, "description": SUMMARIES}]
+        configs[0] |= {"client": "Integration registry", "client_url": PROBLEM_URL}
     elif route.channel == "slack":
         configs = _list_slack_configs(route, has_shared_secret=has_shared_secret)
     elif route.channel == "email":
-        configs = [{"to": escape_template(route.target)}]
+        configs = [{"to": escape_template(route.target), "headers": {"Subject": HEADLINE}, "text": TEXT, "html": ""}]
     else:
         configs = [{"url_file": _get_secret_path(route)}]
     return {
@@ -153,6 +219,7 @@ def _list_slack_configs(route: Route, *, has_shared_secret: bool) -> list[dict[s
     """Return the route's own webhook, and the shared one. Alertmanager logs a missing file and uses the other."""
     channel = escape_template(route.target)
     config = {"api_url_file": _get_secret_path(route), "channel": channel, "text": TEXT}
+    config |= {"title": HEADLINE, "title_link": PROBLEM_URL}
     if not has_shared_secret:
         return [config]
     footer = (

@@ -31,6 +31,17 @@ Workbook, chapter 5).
 """
 MAX_BUDGET_DELAY_S = 300
 """Alerts of the error budget wait as long as that of an open breaker, but no longer than this."""
+SLOW_BURN_DELAYS_S = {"6h": 300, "3d": 900}
+"""In an outage, the fastest alert starts within this time, and replaces the slower ones before they notify anyone."""
+RECENT_FAILURES = "contract:failed_calls:increase5m"
+MIN_FAILURES = 5
+MIN_TIMED_CALLS = 20
+FAILING_CALL_ALERTS = (
+    *(SIGNALS[name].alert for name in ("error_rate", "latency_p99_ms", "circuit_open")),
+    *(f"IntegrationErrorBudget{window}" for _, window, _, _ in BURN_RATES),
+    SYNTHETIC_CHECK.alert,
+)
+ALL_ALERTS = (*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM)))
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -50,6 +61,13 @@ class Alert:
     meaning: str
     scope: tuple[tuple[str, str], ...] = ()
     """The labels and values to which it is limited, such as one contract."""
+    window: str = "5m"
+    """The period of its value, if that is a share of failed calls."""
+
+    @property
+    def is_about_failures(self) -> bool:
+        """Whether its value is the percentage of calls that failed."""
+        return self.signal is SIGNALS["error_rate"] and self.condition == "above"
 
     @property
     def is_open_breaker(self) -> bool:
@@ -239,14 +257,41 @@ def _list_burn_rate_alerts(subject: Subject, delay: int) -> Iterator[Alert | Omi
         if limit >= 1:
             yield Omission(f"alert of the error budget over {long}", "It would need more failures than calls.")
             continue
-        expression = " and ".join(
-            f"{name_ratio_metric(window)}{subject.selector} > {format_decimal(limit)}" for window in (long, short)
+        conditions = (
+            f"{name_ratio_metric(window)}{subject.selector} > {format_decimal(limit)}" for window in (short, long)
         )
+        expression = f"100 * ({' and '.join(conditions)})"
+        seconds = delay + SLOW_BURN_DELAYS_S.get(long, 0)
         meaning = f"error budget used {format_decimal(factor)} times as fast as the service levels allow"
         yield Alert(
-            f"IntegrationErrorBudget{long}", BUDGET, SIGNALS["error_rate"], False, "above", limit, delay, severity,
+            f"IntegrationErrorBudget{long}", BUDGET, SIGNALS["error_rate"], False, "above", limit, seconds, severity,
             expression, meaning if factor != 1 else "error budget used faster than the service levels allow",
+            window=short,
         )  # fmt: skip
+
+
+def build_recent_failures(subject: Subject) -> str:
+    counters = (f"registry_integration_{name}_total{subject.selector}" for name in ("failures", "rejected"))
+    reported = f"max {BY_CONTRACT} ({' + '.join(f'increase({counter}[5m])' for counter in counters)}) > 0"
+    observed = f"300 * sum {BY_CONTRACT} ({observed_rules.FAILURES}{subject.selector})"
+    return observed_rules.add_fallback(subject, reported, observed)
+
+
+def require_minimum(subject: Subject, alert: Alert) -> str:
+    """Return the alert's expression, so that a few calls wake nobody."""
+    labels = "environment" if alert.metric == BUDGET else "environment, contract"
+    if alert.is_about_failures:
+        failures = f"{RECENT_FAILURES}{subject.selector}"
+        earlier = f"sum_over_time({failures}[{'30m' if alert.window == '5m' else alert.window}:5m])"
+        # The counts are estimates, so half a call is allowed for.
+        minimum = " or ".join(f"sum by ({labels}) ({count}) > {MIN_FAILURES - 0.5}" for count in (failures, earlier))
+    elif alert.signal is SIGNALS["latency_p99_ms"]:
+        all_calls = subject.select('le="+Inf"')
+        reported = f"increase(registry_integration_latency_ms_bucket{all_calls}[5m])"
+        minimum = f"({reported} or 300 * {observed_rules.CALLS}{subject.selector}) >= {MIN_TIMED_CALLS}"
+    else:
+        return alert.expression
+    return f"({alert.expression}) and on ({labels}) ({minimum})"
 
 
 def list_error_ratios(subject: Subject) -> Iterator[tuple[str, str]]:

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .alertmanager import GROUP_BY, SECRETS, UNROUTED, build_configuration
+from .alertmanager import GROUP_BY, OWN_ALERTS, SECRETS, UNROUTED, build_configuration
 from .prometheus_rules import render_group
 from .subject import Subject
 from .writing import dump_yaml
@@ -14,6 +14,8 @@ SECRET = "integration-alerts"  # noqa: S105 - the name of a Kubernetes secret
 _MATCHER = re.compile(r'(\w+)(=~|!~|=)"(.*)"')
 _SECRET_FIELDS = {"api_url_file": "apiURL", "routing_key_file": "routingKey", "url_file": "urlSecret"}
 _FIELDS = {
+    "client_url": "clientURL",
+    "title_link": "titleLink",
     "group_by": "groupBy",
     "send_resolved": "sendResolved",
     "slack_configs": "slackConfigs",
@@ -35,7 +37,11 @@ def render_alertmanager_config(subjects: Iterable[Subject]) -> Iterator[str]:
     for subject in subjects:
         configuration = build_configuration([subject], with_shared_slack=False)
         yield from configuration.comments
-        route = configuration.routes[0] if configuration.routes else {"matchers": [f'integration="{subject.slug}"']}
+        route = (
+            configuration.routes[0]
+            if configuration.routes
+            else {"matchers": [f'integration="{subject.slug}"', *OWN_ALERTS]}
+        )
         root = route | {"receiver": UNROUTED, "group_by": GROUP_BY}
         spec = _convert({"route": root, "receivers": configuration.receivers})
         yield "---\n" + dump_yaml(_build_head("v1alpha1", "AlertmanagerConfig", subject) | {"spec": spec})
@@ -61,6 +67,8 @@ def _convert(node: Any) -> Any:
     for name, child in node.items():
         if name in _SECRET_FIELDS:
             converted[_SECRET_FIELDS[name]] = {"name": SECRET, "key": child.removeprefix(f"{SECRETS}/")}
+        elif name == "headers":
+            converted[name] = [{"key": key, "value": text} for key, text in child.items()]
         elif name == "matchers":
             converted[name] = [_convert_matcher(matcher) for matcher in child]
         else:

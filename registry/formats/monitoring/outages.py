@@ -4,7 +4,7 @@ This is part of the rules and not left to Alertmanager's inhibition, which never
 and sends a slow alert as soon as the fast one is over.
 """
 
-from .alerts import BUDGET, BURN_RATES, Alert
+from .alerts import BUDGET, Alert, require_minimum
 from .routes import SEVERITIES, Plan
 from .signals import SIGNALS, SYNTHETIC_CHECK
 from .subject import Subject
@@ -14,7 +14,6 @@ SYMPTOMS = (SIGNALS["error_rate"], SIGNALS["latency_p99_ms"])
 """What an outage raises besides the circuit breaker. Both are computed from the last five minutes."""
 AFTER_BREAKER = "6m"
 """Those five minutes, and one for the last report."""
-SHORT_WINDOWS = {severity: short for _, _, short, severity in BURN_RATES}
 
 
 def is_about_outage(alert: Alert) -> bool:
@@ -26,32 +25,33 @@ def is_about_outage(alert: Alert) -> bool:
 
 def build_expression(subject: Subject, plan: Plan, alert: Alert) -> str:
     """Return the alert's expression, without the times at which it would only repeat another alert."""
+    expression = require_minimum(subject, alert)
     if alert.metric == BUDGET:
-        return _yield_to_faster_budgets(subject, plan, alert)
+        return _yield_to_faster_budgets(subject, plan, alert, expression)
     if alert.signal in SYMPTOMS and alert.condition == "above":
-        return _yield_to_breaker(subject, plan, alert)
-    return alert.expression
+        return _yield_to_breaker(subject, plan, alert, expression)
+    return expression
 
 
-def _yield_to_faster_budgets(subject: Subject, plan: Plan, alert: Alert) -> str:
+def _yield_to_faster_budgets(subject: Subject, plan: Plan, alert: Alert, expression: str) -> str:
     faster = [other for other in plan.alerts if other.metric == BUDGET and other.threshold > alert.threshold]
     names = [other.name for other in faster if _can_replace(plan, other, alert)]
     if not names:
-        return alert.expression
-    recently_firing = f"max_over_time({_select_firing(subject, names)}[{SHORT_WINDOWS[alert.severity]}])"
-    return f"({alert.expression}) unless on (environment) {recently_firing}"
+        return expression
+    recently_firing = f"max_over_time({_select_firing(subject, names)}[{alert.window}])"
+    return f"({expression}) unless on (environment) {recently_firing}"
 
 
-def _yield_to_breaker(subject: Subject, plan: Plan, alert: Alert) -> str:
+def _yield_to_breaker(subject: Subject, plan: Plan, alert: Alert, expression: str) -> str:
     breakers = [other for other in plan.alerts if other.signal is SIGNALS["circuit_open"]]
     if not breakers or not all(breaker.is_open_breaker for breaker in breakers):
-        return alert.expression
+        return expression
     firing = _select_firing(subject, [breakers[0].name])
     quiet = f"max_over_time({firing}[{AFTER_BREAKER}])"
     if not all(_can_replace(plan, breaker, alert) for breaker in breakers):
         # Its own receivers must hear of the outage, but it ends when the breaker closes.
         quiet = f"({quiet} unless {firing})"
-    return f"({alert.expression}) unless on (environment, contract) {quiet}"
+    return f"({expression}) unless on (environment, contract) {quiet}"
 
 
 def _can_replace(plan: Plan, replacement: Alert, alert: Alert) -> bool:

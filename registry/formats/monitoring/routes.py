@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from .alerts import Alert, Omission, list_alerts
-from .signals import CUSTOM
+from .signals import CUSTOM, SIGNALS
 from .subject import Subject
 
 SEVERITIES = ("critical", "high", "medium", "low")
@@ -13,6 +13,8 @@ STOP_WORDS = frozenset({
     "integration", "total", "count", "ms", "seconds", "minutes", "hours", "days", "percent", "rate", "ratio", "bytes",
     "the", "of", "in", "for", "than", "is", "a",
 })  # fmt: skip
+UNMISTAKABLE_KINDS = ("dlq_depth", "consumer_lag", "latency_p99_ms")
+"""A route about errors or a breaker means an outage, whichever alert reports that."""
 _WORD = re.compile(r"[^\W_]+")
 
 
@@ -53,13 +55,19 @@ def build_plan(subject: Subject) -> Plan:
             unrouted.append(Omission(label, "It needs a channel and a target that fits it."))
         else:
             covered = match_alerts(route.condition or "", active_alerts, subject)
+            if not covered:
+                unrouted.append(Omission(f"alert route {route.condition}", "The record has no such alert."))
+                continue
             routes.append(Route(channel, target, route.escalation or "", covered))
     left_out = tuple(entry for entry in entries if isinstance(entry, Omission))
     return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
 
 
 def match_alerts(condition: str, candidates: Sequence[Alert], subject: Subject) -> tuple[Alert, ...]:
-    """Return the alerts that the words name: by metric, or else by severity, or else all of them."""
+    """Return the alerts that the words name: by metric, or else by severity, or else all of them.
+
+    Words that name a kind of alert which the record doesn't have cover nothing.
+    """
     words = _split_words(condition)
     common = STOP_WORDS | _split_words(subject.slug)
     matches = [
@@ -69,6 +77,8 @@ def match_alerts(condition: str, candidates: Sequence[Alert], subject: Subject) 
     ]
     if not matches:
         matches = [alert for alert in candidates if alert.severity in words]
+    if not matches and any(words & SIGNALS[name].words for name in UNMISTAKABLE_KINDS):
+        return ()
     return tuple(matches or candidates)
 
 

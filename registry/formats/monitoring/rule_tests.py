@@ -6,7 +6,7 @@ to one environment is tested there.
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from decimal import Decimal
+from decimal import ROUND_UP, Context, Decimal
 from typing import Any
 
 from .alerts import BUDGET, Alert, format_decimal
@@ -62,13 +62,16 @@ def _build_test(subject: Subject, alert_plan: Plan, alert: Alert) -> dict[str, A
     # Rates are known at the second evaluation.
     minutes = (-(-alert.for_seconds // (60 * EVERY_MINUTES)) + 2) * EVERY_MINUTES
     raised, quiet = _pick_example_values(alert)
+    if alert.is_about_failures:
+        raised = Context(prec=3, rounding=ROUND_UP).plus(raised)  # The summary has three digits.
+    percent = f"{float(100 * raised if alert.metric == BUDGET else raised):.3g}"
     firing_environment = dict(alert.scope).get("environment", "raised")
     series = [
         {"series": f"{name}{{{_format_selector(series_labels)}}}", "values": values}
         for environment, value in ((firing_environment, raised), ("quiet", quiet))
         for name, series_labels, values in _list_series(subject, alert, value, environment, minutes)
     ]
-    alert_annotations = build_annotations(subject, alert_plan, alert, environment=firing_environment)
+    alert_annotations = build_annotations(subject, alert_plan, alert, environment=firing_environment, percent=percent)
     expected = {
         "exp_labels": _build_series_labels(alert) | build_labels(subject, alert),
         "exp_annotations": alert_annotations,

@@ -45,6 +45,10 @@ class Subject:
         return next((party.team for party in parties if party.team), "")
 
     @property
+    def providers(self) -> list[str]:
+        return sorted({contract.provider for contract in self.record.contracts if contract.provider})
+
+    @property
     def selector(self) -> str:
         """The PromQL selector of the registry's metrics. A slug needs no escaping."""
         return self.select()

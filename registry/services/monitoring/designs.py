@@ -23,7 +23,8 @@ UNUSED = [name for name in SECTIONS if name not in ("overview", "sla", "parties"
 """The sections that are not read whole. They are much larger than the others."""
 CHUNK = 500
 _BREAKERS = """coalesce((
-    SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object('name', contract -> 'name', 'policy', jsonb_build_object(
+    SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object('name', contract -> 'name',
+        'provider', contract -> 'provider', 'policy', jsonb_build_object(
         'circuit_breaker', contract #> '{policy,circuit_breaker}', 'environments', contract #> '{policy,environments}'
     ))) ORDER BY position)
     FROM jsonb_array_elements(%(expressions)s -> 'contracts') WITH ORDINALITY AS contracts(contract, position)

@@ -39,7 +39,8 @@ def test_rule_resources_have_the_groups_of_the_rule_file(texts):
 
 def test_alertmanager_resources_use_the_names_of_the_operator(texts):
     spec = next(yaml.safe_load_all(texts["alertmanager-config-resources"]))["spec"]
-    assert spec["route"]["matchers"] == [{"name": "integration", "matchType": "=", "value": "pay"}]
+    assert spec["route"]["matchers"][0] == {"name": "integration", "matchType": "=", "value": "pay"}
+    assert [matcher["name"] for matcher in spec["route"]["matchers"][1:]] == ["alertname", "metric"]
     assert spec["route"]["routes"][0]["matchers"][-1] == {
         "name": "environment",
         "matchType": "!~",
@@ -57,9 +58,29 @@ def test_merged_routes_reach_the_registry_the_record_and_the_existing_routes(tex
     merged["receivers"].append({"name": "ours"})
     (tmp_path / "merged.yml").write_text(yaml.safe_dump(merged))
     labels = ["integration=pay", "environment=production", "severity=high", "metric=integration_pay_error_rate"]
-    command = [find_program("amtool"), "config", "routes", "test", f"--config.file={tmp_path / 'merged.yml'}", *labels]
-    receivers = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip().split(",")
+    receivers = find_receivers(tmp_path / "merged.yml", "alertname=IntegrationErrorRate", *labels)
     assert receivers == ["integration registry", "pagerduty: checkout", "slack: #checkout", "ours"]
+
+
+def find_receivers(file, *labels):
+    command = [find_program("amtool"), "config", "routes", "test", f"--config.file={file}", *labels]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip().split(",")
+
+
+@pytest.mark.long("telemetry")
+@pytest.mark.parametrize("name", ["alertmanager-routes", "alertmanager"])
+def test_other_peoples_alerts_still_reach_the_root_receiver(texts, tmp_path, name):
+    merged = yaml.safe_load(texts[name])
+    merged["route"]["receiver"] = "ours"
+    merged["receivers"].append({"name": "ours"})
+    (tmp_path / "merged.yml").write_text(yaml.safe_dump(merged))
+    for labels in (
+        "alertname=AlertmanagerFailedToSendAlerts integration=slack severity=critical",
+        "alertname=DiskFull integration=pay severity=high metric=integration_pay_error_rate",
+        "alertname=IntegrationErrorRate integration=pay severity=high",
+        "alertname=IntegrationErrorRate metric=errors",
+    ):
+        assert find_receivers(tmp_path / "merged.yml", *labels.split()) == ["ours"]
 
 
 def test_files_name_the_standard_rows_whose_blanks_are_open(tmp_path):

@@ -183,3 +183,17 @@ def test_the_urgent_alerts_of_an_outage_are_one_group(tmp_path: Path) -> None:
         ),
         (['metric=~"error_budget"', 'severity=~"medium"'], None),
     ]
+
+
+@pytest.mark.long("telemetry")
+@pytest.mark.parametrize(("failures", "names"), [("0x9 1x30", []), ("0x9 1+1x30", [ERROR_RATE, FAST])])
+def test_at_one_call_a_minute_an_outage_alerts_and_one_failure_does_not(tmp_path, failures, names):
+    design = build_subject(sla={"availability_percent": "99.9"}, monitoring={"metrics": [ERRORS | {"lasting": None}]})
+    totals = {"requests": "0+1x40", "rejected": "0x40", "failures": failures}
+    values = {format_series(f"registry_integration_{name}_total", contract="api"): totals[name] for name in totals}
+    assert_firing(tmp_path, [design], values, {"10m": [], "12m": [], "16m": names, "40m": names})
+
+
+def test_a_route_about_dead_letters_covers_no_other_alerts():
+    plan = build_plan(build_payments({"condition": "DLQ depth > 0", "channel": "slack", "target": "#payments"}))
+    assert plan.routes == () and plan.unrouted[0].reason == "The record has no such alert."
