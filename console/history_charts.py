@@ -1,7 +1,7 @@
 """The charts of an integration's health: their data as JSON, and as a table for readers without JavaScript."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
@@ -11,13 +11,16 @@ from django.shortcuts import render
 from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.policy import CircuitBreaker
 from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
+from registry.models.monitoring.health import Health
 from registry.services.monitoring import health_history
 from registry.services.monitoring.health_history import MEASURES, PERIODS
+from registry.telemetry.current import FEW_CALLS, Doubt
 
 MAX_MARKS = 50
 
@@ -30,6 +33,9 @@ class Chart:
     """The label of each measure."""
     column: str
     """The column of health points that it is computed from."""
+    current: str = ""
+    detail: str = ""
+    """These two are its heading, if the current reading has one. Otherwise, the last value is."""
 
     @property
     def measures(self) -> str:
@@ -54,22 +60,53 @@ def choose_environment(request: PageRequest, environments: Iterable[Environment]
 
 
 def build_context(
-    request: PageRequest, integration: Integration, environment: Environment, record: DesignRecord
+    request: PageRequest, integration: Integration, environment: Environment, record: DesignRecord, health: Health
 ) -> dict[str, Any]:
     """Return the charts that have data, and the titles of those that the design calls for and that have none."""
     period = _choose_period(request)
     measured = health_history.list_measured(integration, environment, PERIODS[period])
     if compute_allowed_share(record.sla) is None:
         measured.discard("month_calls")
+    reading = health.headline
+    if reading and reading.calls:
+        measured.add("calls")
+    charts = {name: chart for name, chart in CHARTS.items() if chart.column in measured}
+    headings = _build_headings(health)
     missing = [name for name in _iter_expected(record) if CHARTS[name].column not in measured]
     return {
-        "charts": [chart for chart in CHARTS.values() if chart.column in measured],
+        "charts": [replace(chart, **headings.get(name, {})) for name, chart in charts.items()],
+        "chart_names": " ".join(charts),
+        "reading": reading,
         "unmeasured": ", ".join(CHARTS[name].title.lower() for name in missing),
         "lacks_reports": not {"lag", "letters"}.issuperset(missing),
         "lacks_broker": not {"lag", "letters"}.isdisjoint(missing),
         "periods": PERIODS,
         "period": period,
     }
+
+
+def _build_headings(health: Health) -> dict[str, dict[str, Any]]:
+    reading, total = health.headline, health.total
+    if reading is None or total is None:
+        return {
+            name: {"current": "Not known", "detail": "Nothing reports now"} for name in ("calls", "errors", "breakers")
+        }
+    headings = {
+        "calls": {"current": f"{total.calls_per_minute:,.0f} a minute"},
+        "errors": {"current": reading.figure},
+        "breakers": {"current": f"{total.open_breakers:,} of {total.breakers:,}" if total.breakers else "Not known"},
+    }
+    if total.doubt not in ("", Doubt.LABELS):
+        headings["calls"] = {"current": "Not known"}
+    elif total.calls < FEW_CALLS:
+        headings["calls"] = {"current": format_count(total.calls, "call")}
+    if reading.is_known and 0 < reading.calls < FEW_CALLS:
+        headings["errors"]["detail"] = "calls failed"
+    if reading.is_failing and len(health.readings) > 1:
+        headings["errors"]["detail"] = reading.contract
+    if not reading.is_known:
+        headings["budget"] = {"current": "Not known"}
+    return headings
 
 
 def _iter_expected(record: DesignRecord) -> Iterator[str]:

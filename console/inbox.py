@@ -27,9 +27,10 @@ from registry.design.record.labels import format_path
 from registry.models import Comment, Integration, Notice, Override, Person, RedriveJob, Review, Revision, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.accounts.people import select_display_name
-from registry.services.live import troubles
+from registry.services.monitoring import outages
 from registry.services.notifications import review_links
 from registry.services.notifications.notices import mark_seen
+from registry.services.observations.signing import IS_ADOPTED
 from registry.services.set_up import organisation
 from registry.support.page_paths import build_path, find_integration_slug
 
@@ -139,6 +140,7 @@ def inbox(request: PageRequest) -> HttpResponse:
         "drafts": list_others(drafts),
         "recent": queries.list_recently_approved(limit=MAX_RECENT),
         "scheduled": queries.list_scheduled(limit=MAX_RECENT),
+        "has_many_adopted": sum(review.is_adopted for review in waiting["to_sign"].rows) > 1,
         "may_edit": "write_record" in granted,
         "organisation_name": present.set_up_name,
         "set_up_steps": steps.list_steps(has_integrations=present.has_integrations) if shows_steps else [],
@@ -205,8 +207,9 @@ def _get_page(url: str) -> str:
 
 
 def _build_outage_tasks() -> Iterator[ActionRow]:
-    outages = troubles.list_outages(limit=MAX_ROWS, only_production=True)
-    return problem_rows.describe_outages(outage for outage in outages if outage.health.is_outage)
+    callers = [caller for caller in outages.list_troubled_callers() if caller.environment.is_production]
+    broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
+    return problem_rows.describe_outages(broken[:MAX_ROWS])
 
 
 def _load_first(queryset: QuerySet[Any], *fields: str) -> PendingRows:
@@ -223,8 +226,10 @@ def _list_name_fields(person: str) -> tuple[str, ...]:
 
 
 def _load_reviews_to_sign(by: Person) -> PendingRows:
-    reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
-    return _truncate(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True)[: MAX_ROWS + 1])
+    reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"), is_adopted=IS_ADOPTED)
+    return _truncate(
+        reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", "is_adopted", named=True)[: MAX_ROWS + 1]
+    )
 
 
 def _load_redrives_to_approve(by: Person, granted: frozenset[str]) -> PendingRows:

@@ -90,6 +90,7 @@ OTHER_PAGES = (
     Page("Findings", "problems", "?source=findings", words="problems warnings"),
     Page("Differences from designs", "problems", "?source=differences", words="observed drift silent different"),
     Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
+    Page("Sign adopted designs", "sign-adopted", words="observed many signatures"),
     Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
     Page("Redrives", "redrives", words="replay retry messages"),
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),

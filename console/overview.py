@@ -3,12 +3,14 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
+from urllib.parse import urlencode
 
 from django.http import HttpResponse
 from django.shortcuts import render
 from django.urls import reverse
 from django.utils import timezone
 from django.utils.safestring import mark_safe
+from django_htmx.http import HttpResponseClientRefresh
 
 from console import history_charts, subject
 from console.current_user import get_user
@@ -21,14 +23,14 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
 from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision
-from registry.services.live import board
-from registry.services.live.board import Breaker
+from registry.models.monitoring.health import Health
+from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.monitoring import waiting_letters
 from registry.services.observations.estimates import load_estimates
+from registry.telemetry.current import Reading
 
 MAX_ALERTS = 5
 MAX_OBSERVATIONS = 200
-OPEN_STATES = ("open", "forced_open", "half_open")
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +47,11 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if "revision" in request.GET:
         return document.document(request, slug)
     integration = subject.find(slug)
+    by = get_user(request)
+    is_update = request.htmx.target == "banner"
+    if is_update and "charts" not in request.GET:
+        head = subject.build_head_context(integration, by=by, tab="overview")
+        return render(request, "console/banner_update.html", head | {"banner_query": request.GET.urlencode()})
     revision = integration.in_force or integration.current
     assert revision is not None
     # Checks and alert rules cost more than the rest. A browser asks for them when they are scrolled to.
@@ -55,19 +62,27 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     system_names, team_names, owner_names = load_names(record)
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
-    breakers = board.load_breakers(integration, environment) if environment else {}
+    readings = subject.get_health(integration).readings
+    if environment and not environment.is_production:
+        readings += Health.load(integration, environment).readings
+    health = Health([reading for reading in readings if environment and reading.environment_id == environment.pk])
+    charts = history_charts.build_context(request, integration, environment, record, health) if environment else {}
+    if is_update and request.GET["charts"] != charts.get("chart_names", ""):
+        return HttpResponseClientRefresh()
     has_sources = vars(integration)["has_sources"]
     letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
     live_state = LiveState(
-        {contract: _summarize_breakers(states) for contract, states in breakers.items()},
+        {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
         {source.place: count for source, count in letter_counts.items()},
+        {reading.contract: reading.label for reading in health.readings if reading.is_broken},
     )
-    concerns = [*_list_operating_concerns(integration, environment, breakers, letter_counts)] if environment else []
+    concerns = [*_list_operating_concerns(integration, environment, readings, letter_counts)] if environment else []
     live_record = _get_live_record(integration, environment) or record
-    observations = _describe_observations(integration, record)
+    observations = _describe_observations(integration, record, readings)
     if count := len(observations["differences"]):
         concerns.append(Concern("warn", f"{format_count(count, 'difference')} from the design", "#observed"))
-    context = subject.build_head_context(integration, by=get_user(request), tab="overview") | {
+    context = subject.build_head_context(integration, by=by, tab="overview") | {
+        "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
         "record": record,
         "parties": [
             (party, system_names.get(party.system or "", party.system), team_names.get(party.team or "", party.team))
@@ -79,12 +94,20 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         # The exporter escapes its text.
         "topology": mark_safe(render_topology_svg(live_record, live_state, system_names, team_names)),  # noqa: S308
         "concerns": [*concerns, *_list_design_concerns(integration)],
-        "has_reports": bool(breakers or vars(integration)["reporting"]),
-        **(history_charts.build_context(request, integration, environment, record) if environment else {}),
+        "has_reports": bool(readings or vars(integration)["reporting"]),
+        **charts,
         **observations,
         **checks,
     }
+    if environment:
+        query = {"environment": environment.slug, "period": charts["period"], "charts": charts["chart_names"]}
+        context |= {"banner_query": urlencode(query), "renewed_parts": _list_renewed_parts(charts["charts"])}
     return render(request, "console/overview.html", context)
+
+
+def _list_renewed_parts(charts: list[history_charts.Chart]) -> str:
+    headings = [f"#chart-heading-{number}" for number in range(len(charts))]
+    return ",".join(("", "#topology:innerHTML", "#concerns", "#reading-period", "#comparison", *headings))
 
 
 def _get_live_record(integration: Integration, environment: Environment | None) -> DesignRecord | None:
@@ -95,41 +118,50 @@ def _get_live_record(integration: Integration, environment: Environment | None) 
     return narrow_to_environment(subject.get_version(integration, versions[environment.slug]).record, environment.slug)
 
 
-def _describe_observations(integration: Integration, record: DesignRecord) -> dict[str, Any]:
+def _describe_observations(integration: Integration, record: DesignRecord, readings: list[Reading]) -> dict[str, Any]:
     entries = Observation.objects.current().filter(integration=integration).select_related("environment")
     rows = list(entries.with_other_traffic().order_by("-calls_per_minute", "id")[:MAX_OBSERVATIONS])
     for entry in rows:
         entry.integration = integration
+    failing = {(reading.environment_id, reading.contract) for reading in readings if reading.is_failing}
+    symptoms = [entry for entry in rows if entry.kind in SYMPTOMS and (entry.environment_id, entry.subject) in failing]
+    differences = [
+        entry
+        for entry in rows
+        if entry.state != Observation.State.NOT_OBSERVED and (entry.is_accepted or entry not in symptoms)
+    ]
+    doubt = next((reading.reason for reading in readings if not reading.is_known), "")
     return {
-        "differences": [entry for entry in rows if entry.state != Observation.State.NOT_OBSERVED],
+        "differences": differences,
+        "hides_estimates": any(reading.may_hide_outage(timezone.now().timestamp()) for reading in readings),
+        "has_failures": bool(failing),
+        "doubt": doubt,
         "gaps": [entry for entry in rows if entry.state == Observation.State.NOT_OBSERVED],
         "is_cut": len(rows) == MAX_OBSERVATIONS,
         "measured_contracts": load_estimates(record),
     }
 
 
-def _summarize_breakers(breakers: list[Breaker]) -> tuple[int, int]:
-    """Return the number of instances whose breaker isn't closed, and the number of all."""
-    open_count = sum(breaker.instances for breaker in breakers if breaker.state in OPEN_STATES)
-    return open_count, sum(breaker.instances for breaker in breakers)
-
-
 def _list_operating_concerns(
     integration: Integration,
     environment: Environment,
-    breakers: dict[str, list[Breaker]],
+    readings: list[Reading],
     letter_counts: dict[DeadLetterSource, int],
 ) -> Iterator[Concern]:
     live_url = reverse("live", args=[integration.slug], query={"environment": environment.slug})
     alerts = Alert.objects.firing().filter(integration=integration)
-    for name, summary, environment_name in alerts.values_list("name", "summary", "environment__name")[:MAX_ALERTS]:
-        place = f" in {environment_name}" if environment_name else ""
-        yield Concern("bad", f"Alert{place}: {summary or name}", live_url)
-    for contract, states in breakers.items():
-        open_count, total = _summarize_breakers(states)
-        if open_count:
-            text = f"The breaker of {contract} is open in {open_count:,} of {format_count(total, 'instance')}"
-            yield Concern("bad", text, live_url)
+    for alert in alerts.select_related("environment")[:MAX_ALERTS]:
+        if not alert.is_explained_by(readings):
+            place = f" in {alert.environment.name}" if alert.environment else ""
+            yield Concern("warn", f"Alert{place}: {alert.summary or alert.name}", live_url)
+    for reading in readings:
+        if reading.is_broken or reading.environment_id != environment.pk:
+            continue
+        if reading.is_failing:
+            ending = ". They work again." if reading.has_recovered else ""
+            yield Concern("warn", f"{reading.contract}: {reading.sentence}{ending}", "#health")
+        elif not reading.is_known:
+            yield Concern("note", f"{reading.contract}: {reading.reason}", "#health")
     if vars(integration)["overridden"]:
         yield Concern("warn", "An override replaces the approved settings", live_url)
     for source, count in letter_counts.items():

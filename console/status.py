@@ -5,6 +5,7 @@ from typing import Any, Literal
 
 from django.db.models import F
 from django.urls import reverse
+from django.utils import timezone
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
@@ -13,7 +14,7 @@ from registry.design.quantities.plurals import format_count
 from registry.models import Integration, Revision
 from registry.models.monitoring.health import Health, select_health
 
-FIELDS = ("state", "in_force_id", "current_state", "overridden", "samples", "firing_alerts")
+FIELDS = ("state", "in_force_id", "current_state", "overridden", "health", "firing_alerts")
 """What `decide` reads of a row."""
 Tone = Literal["outage", "warn", "note", "quiet"]
 TONES: tuple[Tone, ...] = ("outage", "warn", "note", "quiet")
@@ -39,15 +40,18 @@ def annotate(integrations: Any, environment: str = "") -> Any:
 
 def decide(row: Any, *, with_dead_letters: bool = True) -> Status:
     """Return the status of a row from `annotate`. "Live" says that a version is in force, not that it works."""
-    health = Health.add_up(row.samples)
-    if health.failure:
-        return Status("outage" if health.is_outage else "warn", "error", health.failure)
+    health = Health.parse(row.health)
+    reading = health.headline
+    if reading and reading.is_failing:
+        return Status("outage" if reading.is_broken else "warn", "error", reading.label)
     if row.firing_alerts:
         return Status("warn", "bell", format_count(row.firing_alerts, "alert"))
     if row.overridden:
         return Status("warn", "warning", "Overridden")
     if health.dead_letters and with_dead_letters:
         return Status("warn", "warning", format_count(health.dead_letters, "dead letter"))
+    if any(own.may_hide_outage(timezone.now().timestamp()) for own in health.readings):
+        return Status("warn", "dashed", "Health not known")
     return decide_by_design(row.state, row.current_state)
 
 

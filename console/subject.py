@@ -9,19 +9,22 @@ from django.urls import reverse
 
 from console import status
 from console.numbers import parse_number
+from console.problems import outage_cards
 from registry.access import permissions
 from registry.models import (
     DeadLetterSource,
     Environment,
     Integration,
     Person,
-    Release,
     Revision,
     Version,
     find_version,
     to_version,
 )
 from registry.models.accounts.people import select_display_name
+from registry.models.monitoring.health import Health
+from registry.services.monitoring import outages
+from registry.telemetry.current import Reading
 
 TABS = {
     "Overview": ("", {"overview", "monitoring", "observations"}),
@@ -88,7 +91,6 @@ def get_version(integration: Integration, name: str) -> Version:
 def build_head_context(integration: Integration, *, by: Person, tab: str) -> dict[str, Any]:
     """Return the context for components/integration_head.html."""
     record = (integration.in_force or integration.current or Revision()).document or {}
-    in_production = Release.objects.filter(integration=integration, environment__is_production=True)
     return {
         "integration": integration,
         "tab": tab,
@@ -98,11 +100,23 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "signed_overview": record.get("overview", {}),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
-        # Each costs a query, and most pages only need them in an outage.
-        "has_retries": lambda: any(release.has_retries for release in in_production.in_force()),
+        "list_outage_cards": lambda: list_outage_cards(integration, get_health(integration).readings, by=by),
+        # It costs a query, which few pages need.
         "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
+
+
+def get_health(integration: Integration) -> Health:
+    """Return the health in production of an integration from `find`."""
+    return Health.parse(vars(integration)["health"])
+
+
+def list_outage_cards(
+    integration: Integration, readings: list[Reading], environment: Environment | None = None, *, by: Person
+) -> list[outage_cards.Card]:
+    callers = outages.load_callers([(integration, reading) for reading in readings if reading.is_broken])
+    return outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
 
 
 def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:

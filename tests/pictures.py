@@ -40,7 +40,6 @@ PICTURES = (
     Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
-    Picture("problems", "ops", "/problems/"),
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),
     Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
@@ -62,6 +61,16 @@ def main() -> None:
         wait_for_observations(pages["ann"])
         for picture in PICTURES:
             take(pages[picture.username], picture)
+        take_outage(pages["ops"])
+
+
+def take_outage(page: Page) -> None:
+    page.goto("/demo/")
+    page.get_by_role("button", name="Fails with 500").click()
+    page.wait_for_timeout(45_000)
+    take(page, Picture("problems", "ops", "/problems/"))
+    page.goto("/demo/")
+    page.get_by_role("form", name="Payment service").get_by_role("button", name="Works").click()
 
 
 def wait_for_observations(page: Page) -> None:

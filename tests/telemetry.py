@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs
 
+import httpx
 from django.utils import timezone
 
 from registry.formats.monitoring.telemetry import DISCOVERY
@@ -25,6 +26,7 @@ from tests.programs import find_program
 from tests.registry.dead_letters.brokers.servers import run_server
 
 Answer = Callable[[str], tuple[int, bytes]]
+STATUS = "http_response_status_code"
 FAST = {"0.1": 0.9, "0.25": 1, "+Inf": 1}
 SLOW = {"1": 0.9, "2": 0.96, "2.5": 0.985, "5": 1, "+Inf": 1}
 
@@ -51,6 +53,24 @@ def run_prometheus(
     ]
     with run_server(command, home / "prometheus.log", is_ready=lambda: is_responding(f"http://{address}/-/ready")):
         yield f"http://{address}"
+
+
+@contextmanager
+def run_victoria_metrics(home: Path, *, past: Iterable[str]) -> Iterator[str]:
+    """Yield its URL. `past` is as for Prometheus."""
+    url = f"http://127.0.0.1:{find_free_port()}"
+    command = [
+        find_program("victoria-metrics"),
+        f"-storageDataPath={home / 'data'}",
+        f"-httpListenAddr={url.removeprefix('http://')}",
+        "-memory.allowedBytes=200MB",
+    ]
+    samples = [line.rpartition(" ") for line in past]
+    body = "".join(f"{sample} {float(at_s) * 1_000:.0f}\n" for sample, _, at_s in samples)
+    with run_server(command, home / "victoria-metrics.log", is_ready=lambda: is_responding(f"{url}/health")):
+        httpx.post(f"{url}/api/v1/import/prometheus", content=body, timeout=60).raise_for_status()
+        httpx.get(f"{url}/internal/force_flush", timeout=60).raise_for_status()
+        yield url
 
 
 @contextmanager
@@ -90,21 +110,32 @@ class Calls:
     failure_share: float = 0
     shares: dict[str, float] | None = None
     pod: str = ""
+    status: str = "200"
+
+    def list_series(self, query: str) -> Iterator[tuple[dict[str, str], float]]:
+        labels, rate = {"job": self.client, "server_address": self.server, "pod": self.pod}, self.per_minute / 60
+        if "timestamp(" in query:
+            yield labels, math.inf  # as new as the reading
+        elif "_bucket" in query:
+            shares = FAST if self.shares is None else self.shares
+            yield from ((labels | {"le": limit}, rate * share) for limit, share in shares.items())
+        elif STATUS not in query:
+            yield labels, rate
+        else:
+            if self.failure_share:
+                yield labels | {STATUS: "500"}, rate * self.failure_share
+            if f"{STATUS}=~" not in query:
+                yield labels | {STATUS: self.status}, rate * (1 - self.failure_share)
 
 
 def answer_with(*pairs: Calls) -> Answer:
     def list_series(query: str) -> Iterator[tuple[dict[str, str], float]]:
         if query == DISCOVERY:
             yield {"__name__": "http_client_request_duration_seconds_count"}, 1
-        if '"429"' in query or "error_type=~" in query:
+        if query.startswith("count") or "(http_client_request_duration_seconds" not in query:
             return
-        for pair in pairs if "rate(http_client_request_duration_seconds" in query else ():
-            labels, rate = {"job": pair.client, "server_address": pair.server, "pod": pair.pod}, pair.per_minute / 60
-            if "_bucket" in query:
-                shares = FAST if pair.shares is None else pair.shares
-                yield from ((labels | {"le": limit}, rate * share) for limit, share in shares.items())
-            else:
-                yield labels, rate * pair.failure_share if "status_code" in query else rate
+        for pair in pairs:
+            yield from pair.list_series(query)
 
     def answer(query: str) -> tuple[int, bytes]:
         series = [

@@ -25,10 +25,11 @@ def summarize_line(link: Link, rows_by_slug: dict[str, Any]) -> LineStatus | Non
         return LineStatus("bad", outage.text)
     if warning := next((own for own in statuses if own.tone == "warn"), None):
         return LineStatus("warn", warning.text)
-    healths = [Health.add_up(row.samples) for row in rows]
-    if not any(health.has_traffic for health in healths):
+    totals = [total for row in rows if (total := Health.parse(row.health).total)]
+    if not totals or not all(total.is_known for total in totals):
         return LineStatus("unknown", "no reports")
-    calls_per_minute = sum(health.calls_per_minute for health in healths)
+    distinct = {total.pair or index: total for index, total in enumerate(totals)}
+    calls_per_minute = sum(total.calls_per_minute for total in distinct.values())
     if not calls_per_minute:
         return LineStatus("unknown", "no calls")
     return LineStatus("good", f"{_abbreviate(max(calls_per_minute, 1))} a minute")

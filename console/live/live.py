@@ -47,6 +47,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     by = get_user(request)
     may_release = _may_release(integration, by)
     context |= subject.build_head_context(integration, by=by, tab="live") | {
+        "banner_query": "watch=banner",
         "may_release": may_release,
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "may_end_override": selected and selected.override and permissions.may_end_override(by),
@@ -111,9 +112,10 @@ def _build_alert_context(integration: Integration, selected: EnvironmentStatus |
     alerts = list(firing[:MAX_ALERTS])
     own_alerts = [alert for alert in alerts if selected and alert.environment_id == selected.environment.pk]
     alert = own_alerts[-1] if own_alerts else None
+    readings = subject.get_health(integration).readings
     suspicion = safeguard.find_suspicion(alert) if alert else None
     return {
-        "alerts": alerts,
+        "alerts": [alert for alert in alerts if not alert.is_explained_by(readings)],
         "suspicion": suspicion,
         "suspicion_minutes": suspicion.count_minutes_until(alert) if suspicion and alert else 0,
     }

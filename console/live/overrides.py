@@ -15,7 +15,7 @@ from console.error_pages import get_status, list_problems
 from console.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
 from console.live.release_comparison import compare_releases
-from console.live.releases import warn_without_instances
+from console.live.releases import explain_missing_instances, warn_without_instances
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -43,8 +43,8 @@ FORCED_CHOICES = (
 class EmergencyForm(forms.Form):
     reason = forms.CharField(max_length=500, widget=forms.TextInput({"autofocus": True}))
 
-    def __init__(self, posted: Any, names: list[str]) -> None:
-        super().__init__(posted)
+    def __init__(self, posted: Any, names: list[str], contract: str) -> None:
+        super().__init__(posted, initial={"contract": contract if contract in names else ""})
         choices = [("", "All contracts"), *((name, name) for name in names)]
         widget = forms.Select if len(names) > 1 else forms.HiddenInput
         self.fields["contract"] = forms.ChoiceField(required=False, choices=choices, widget=widget)
@@ -109,14 +109,16 @@ def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], ac
         )
         return _confirm(request, new_override, f"{done} in {environment.name}")
 
+    contract = request.GET.get("contract", "")
+    duration = "For 1 hour, unless someone ends the override. Then the design is served again."
     page = {
         "title": f"{action} in {environment.name}",
-        "lead": "For 1 hour, unless someone ends the override. Then the design is served again.",
+        "lead": f"{explain_missing_instances(integration, environment)} {duration}".strip(),
         "button": action,
         "crumb": form_pages.Link(integration.name, reverse("live", args=[slug], query=request.GET)),
     }
     return form_pages.handle(
-        request, form_pages.TEMPLATE, lambda posted: EmergencyForm(posted, names), submit, lambda: page
+        request, form_pages.TEMPLATE, lambda posted: EmergencyForm(posted, names, contract), submit, lambda: page
     )
 
 

@@ -172,11 +172,17 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def warn_without_instances(request: PageRequest, integration: Integration, environment: Environment) -> None:
+    if warning := explain_missing_instances(integration, environment):
+        messages.warning(request, warning)
+
+
+def explain_missing_instances(integration: Integration, environment: Environment) -> str:
     """In an outage, nobody should rely on settings that no service may read."""
     reports = InstanceReport.objects.filter(integration=integration, environment=environment)
-    if not reports.filter(reported_at__gte=timezone.now() - SILENT_AFTER).exists():
-        consequence = "Calls only change for services that fetch their settings from the registry."
-        messages.warning(request, f"No instance reports in {environment.name}. {consequence}")
+    if reports.filter(reported_at__gte=timezone.now() - SILENT_AFTER).exists():
+        return ""
+    consequence = "Calls only change for services that fetch their settings from the registry."
+    return f"No instance reports in {environment.name}. {consequence}"
 
 
 @require_POST

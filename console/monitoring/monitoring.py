@@ -28,7 +28,7 @@ from registry.services.promql import ServerError
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
 COLUMNS = (
     ("Calls in the last hour", ""),
-    ("Error rate", "%"),
+    ("Of these, failed", ""),
     ("Latency p50", "ms"),
     ("Latency p99", "ms"),
     ("Error budget left", "%"),
@@ -81,11 +81,11 @@ def _load_current_values(integration: Integration, design: Subject) -> dict[Envi
     for health in current.load_by_environment(integration):
         performance = performances.get(health.environment.pk)
         if period := observed.get(health.environment.pk):
-            health = replace(health, calls=period.calls, failed=period.failed_calls, rejected=0)
+            health = replace(health, calls=period.calls, failed=period.failed_calls)
             performance = period.performance
         values_by_environment[health.environment] = [
             health.calls,
-            health.error_percent,
+            health.failed,
             performance.p50_ms if performance else None,
             performance.p99_ms if performance else None,
             performance.compute_budget_left(allowed) if performance else None,

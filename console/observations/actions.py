@@ -17,7 +17,7 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
-from registry.models import NameRule, Observation, System, paginate
+from registry.models import Integration, NameRule, Observation, System, paginate
 from registry.services.observations import adopting, drafts, name_rules
 from registry.services.observations.entries import accept as accept_entry
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -71,7 +71,7 @@ def _start_designs(request: PageRequest, entries: list[Observation], *, total: i
     by, posted = get_user(request), request.POST
     texts = {
         name: posted.get(name, "").strip()
-        for name in ("consumer_team", "provider_team", "criticality", "protocol", "purpose")
+        for name in ("consumer_team", "provider_team", "criticality", "protocol", "purpose", "alert_target")
     }
     texts["provider_team"] = texts["provider_team"] or texts["consumer_team"]
     answers = adopting.Answers(**texts, is_external="is_external" in posted)
@@ -86,13 +86,22 @@ def _start_designs(request: PageRequest, entries: list[Observation], *, total: i
         except DomainError as error:
             errors[entry] = error
     _warn_about(request, errors)
+    drafts_without_route = Integration.objects.filter(pk__in=[integration.pk for integration in drafted]).exclude(
+        current__document__monitoring__has_key="alert_routes"
+    )
+    if count := drafts_without_route.count():
+        messages.warning(
+            request, f"Nobody gets the alerts of {format_count(count, 'design')}: the team has no contact."
+        )
     if all_additions:
         messages.info(request, f"Added to the catalog: {', '.join(all_additions)}.")
     if len(drafted) == total == 1 and "submit" not in posted:
         messages.success(request, "The draft has what was observed. Add what else you know.")
         return redirect("design", drafted[0].slug)
     if "submit" in posted and (submitted_count := len(entries) - len(errors)):
-        messages.success(request, f"{submitted_count} of {total} in review. Sign them from your inbox.")
+        messages.success(request, f"{submitted_count} of {total} in review.")
+        if not errors:
+            return redirect("sign-adopted")
     elif drafted:
         messages.success(request, f"{len(drafted)} of {total} drafted.")
     typed = {**texts, "selected": [entry.pk for entry in errors]} if errors else {}

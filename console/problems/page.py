@@ -1,7 +1,8 @@
-"""Problems: one list of what is wrong now, the worst first. Each source can be seen alone, page by page."""
+"""Problems: what is broken now, and what there is to tidy up. Each source can be seen alone, page by page."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, get_args
 
 from django.db.models import Count, Q, QuerySet
@@ -14,20 +15,36 @@ from console.action_rows import ActionRow
 from console.current_user import get_user
 from console.listings import clean_param, read_cursor
 from console.numbers import parse_number
-from console.problems import coverage, rows
+from console.problems import coverage, outage_cards, rows
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.record.findings import Severity
 from registry.design.record.overview import Criticality
 from registry.design.rules import RULES
-from registry.models import Alert, Environment, Observation, Override, Page, SurveyFinding, System, Team, paginate
+from registry.formats.monitoring.alerts import FAILING_CALL_ALERTS
+from registry.models import (
+    Alert,
+    Environment,
+    Integration,
+    LeftOutCalls,
+    Observation,
+    Override,
+    Page,
+    SurveyFinding,
+    System,
+    Team,
+    paginate,
+)
+from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.live import troubles
+from registry.services.monitoring import outages
 from registry.telemetry.names import is_nameless
 
 MAX_OF_SOURCE = 10
 """How many rows of one source the list of all has."""
 PAGE_SIZE = 50
+MAX_ALERTS = 200
 MAX_TEAMS = 500
 State = Observation.State
 
@@ -42,17 +59,45 @@ class Results:
 class Sources:
     """Reads the problems of each source."""
 
-    def __init__(self, request: PageRequest, *, size: int) -> None:
+    def __init__(self, request: PageRequest, *, is_overall: bool) -> None:
         self.by = get_user(request)
-        self.size = size
+        self.is_overall = is_overall
+        self.size = MAX_OF_SOURCE if is_overall else PAGE_SIZE
         self.cursor = read_cursor(request.GET)
         self.filters = {name: clean_param(request.GET.get(name, "")) for name in ("rule", "severity", "environment")}
 
+    @cached_property
+    def callers(self) -> list[outages.Caller]:
+        return outages.list_troubled_callers()
+
+    @cached_property
+    def all_outages(self) -> list[outages.Outage]:
+        return outages.group_by_provider(self.callers)
+
     def read_outages(self) -> Results:
-        return self._cut(rows.describe_outages(troubles.list_outages(limit=self.size + 1)))
+        """Outages that last are cards, not rows."""
+        minor = rows.describe_outages(outage for outage in self.all_outages if not outage.is_broken)
+        return self._cut([*minor, *rows.describe_doubts(self.callers)])
 
     def read_alerts(self) -> Results:
-        return self._page(select_alerts().firing(), "started_at", rows.describe_alerts)
+        alerts = select_alerts().firing()
+        if not self.is_overall:
+            return self._page(alerts, "started_at", rows.describe_alerts)
+        if failing := self.list_failing():
+            places = (
+                Q(integration=caller.integration) & (Q(environment=caller.environment) | Q(environment=None))
+                for caller in failing
+            )
+            alerts = alerts.exclude(Q(*places, _connector=Q.OR), name__in=FAILING_CALL_ALERTS)
+        is_minor = ~Q(severity__in=rows.URGENT_SEVERITIES)
+        distinct: dict[tuple[int, int | None, str], Alert] = {}
+        for alert in alerts.alias(is_minor=is_minor).order_by("is_minor", "started_at")[:MAX_ALERTS]:
+            about = "calls" if alert.name in FAILING_CALL_ALERTS else alert.name
+            distinct.setdefault((alert.integration_id, alert.environment_id, about), alert)
+        return self._cut(rows.describe_alerts(distinct.values()))
+
+    def list_failing(self) -> list[outages.Caller]:
+        return [caller for caller in self.callers if caller.reading.is_failing]
 
     def read_dead_letters(self) -> Results:
         return self._cut(rows.describe_dead_letters(waiting_sources.list_longest_waiting(self.by, limit=self.size + 1)))
@@ -67,6 +112,12 @@ class Sources:
 
     def read_differences(self) -> Results:
         entries = self.select_observations(State.DIFFERENT, State.SILENT).with_other_traffic()
+        if self.is_overall and (failing := self.list_failing()):
+            places = (
+                Q(integration=caller.integration, environment=caller.environment, subject=caller.reading.contract)
+                for caller in failing
+            )
+            entries = entries.exclude(Q(*places, _connector=Q.OR), kind__in=SYMPTOMS)
         may_edit = permissions.may_edit(self.by)
         return self._page(entries, "-calls_per_minute", lambda page: rows.describe_differences(page, may_edit=may_edit))
 
@@ -84,6 +135,9 @@ class Sources:
 
     def read_gaps(self) -> Results:
         return self._page(self.select_observations(State.NOT_OBSERVED), "-calls_per_minute", lambda _: ())
+
+    def read_left_out(self) -> Results:
+        return self._page(LeftOutCalls.objects.select_related("environment"), "-calls_per_minute", lambda _: ())
 
     def read_ended_alerts(self) -> Results:
         return self._page(select_alerts().ended(), "-started_at", lambda _: ())
@@ -103,7 +157,7 @@ class Sources:
 
 
 SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
-    "outages": ("Outages", Sources.read_outages),
+    "outages": ("Failing or unknown calls", Sources.read_outages),
     "alerts": ("Alerts", Sources.read_alerts),
     "dead-letters": ("Dead letters", Sources.read_dead_letters),
     "overrides": ("Overrides", Sources.read_overrides),
@@ -114,6 +168,7 @@ SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
 }
 SIDE_LISTS = {
     "not-observed": ("Not observed", Sources.read_gaps),
+    "left-out": ("Calls that are left out", Sources.read_left_out),
     "ended-alerts": ("Alerts that ended", Sources.read_ended_alerts),
 }
 """Lists that belong here, although their rows aren't problems."""
@@ -133,7 +188,6 @@ def problems(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     environments = list(Environment.objects.select_related("telemetry_server"))
     context |= {
-        "sources": [(name, label) for name, (label, _) in SOURCES.items()],
         "environments": environments if source in ("differences", "undesigned", "not-observed") else [],
         "may_connect": permissions.may_manage_catalog(by),
         **coverage.describe(environments, by=by),
@@ -143,23 +197,27 @@ def problems(request: PageRequest) -> HttpResponse:
 
 
 def _build_overall_context(request: PageRequest) -> dict[str, Any]:
-    sources = Sources(request, size=MAX_OF_SOURCE)
+    sources = Sources(request, is_overall=True)
     results = {name: read(sources) for name, (_, read) in SOURCES.items()}
     all_rows = [row for own in results.values() for row in own.rows]
     return {
         "source": "",
-        "rows": sorted(all_rows, key=lambda row: row.urgency),
-        "cut_sources": [(name, SOURCES[name][0]) for name, own in results.items() if own.has_more],
+        "cards": outage_cards.build_cards(sources.all_outages, by=sources.by),
+        "are_cards_cut": len({caller.integration for caller in sources.list_failing()}) >= outages.MAX_INTEGRATIONS,
+        "urgent_rows": [row for row in all_rows if row.is_outage],
+        "rows": sorted((row for row in all_rows if not row.is_outage), key=lambda row: row.urgency),
+        "filters_with_counts": [(name, SOURCES[name][0], own) for name, own in results.items() if own.rows],
     }
 
 
 def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
-    sources = Sources(request, size=PAGE_SIZE)
+    sources = Sources(request, is_overall=False)
     label, read = (SOURCES | SIDE_LISTS)[source]
     results = read(sources)
     return {
         "source": source,
         "source_label": label,
+        "cards": outage_cards.build_cards(sources.all_outages, by=sources.by) if source == "outages" else [],
         "rows": results.rows,
         "page": results.page,
         "is_cut": results.has_more and results.page is None,
@@ -174,7 +232,9 @@ def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
 
 def _build_adoption_menus(entries: list[Observation]) -> dict[str, Any]:
     names = {name for entry in entries for name in entry.unknown_names}
+    drafts = Integration.objects.filter(slug__in={entry.draft_slug for entry in entries} - {""})
     return {
+        "submitted_slugs": set(drafts.exclude(current__state="draft").values_list("slug", flat=True)),
         # Entries only learn of a system at the next comparison.
         "adopted_slugs": dict(System.objects.filter(name__in=names).values_list("name", "slug")),
         "nameless_keys": {entry.pk for entry in entries if any(map(is_nameless, entry.unknown_names))},

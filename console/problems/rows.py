@@ -1,17 +1,20 @@
 """Turns each kind of problem into rows."""
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Any
 
 from django.urls import reverse
 
 from console.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
+from console.problems import outage_cards
 from console.templatetags.formatting import anchor, describe_instances
 from registry.dead_letters import waiting_sources
-from registry.design.quantities.plurals import format_count
 from registry.design.rules import RULES
 from registry.models import Alert, Observation, Override, SurveyFinding
 from registry.services.live import troubles
+from registry.services.monitoring.outages import Caller, Outage
+from registry.telemetry.current import Doubt
 
 URGENT_SEVERITIES = ("critical", "high")
 
@@ -20,24 +23,44 @@ def _build_url(page: str, place: Any) -> str:
     return reverse(page, args=[place.integration__slug], query={"environment": place.environment__slug})
 
 
-def describe_outages(outages: Iterable[troubles.Outage]) -> Iterator[ActionRow]:
+def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
     for outage in outages:
-        place, health = outage.place, outage.health
-        facts = [f"{format_count(health.open_breakers, 'breaker')} open."] if health.open_breakers else []
-        # Calls that an open breaker rejects may not be counted, so 0 % would be untrue.
-        if health.error_percent >= 1:
-            facts.append(f"{health.error_percent:.0f} % of the calls in the last 5 minutes failed or were rejected.")
+        figures = [
+            f"{caller.consumer.name}: {caller.reading.sentence} {caller.reading.period}." for caller in outage.callers
+        ]
         yield ActionRow(
-            NOW if health.is_outage and place.environment__is_production else DUE,
+            NOW if outage.is_broken else DUE,
             outage.since,
-            "began" if outage.is_start_known else "first seen",
-            "error",
-            f"{health.failure}: {place.integration__name}",
-            place.environment__name,
-            " ".join(facts),
-            _build_url("integration", place),
-            "Live settings",
-            action_url=_build_url("live", place),
+            "began",
+            "done" if outage.is_over else "error",
+            outage_cards.build_title(outage),
+            outage.environment.name,
+            " ".join(figures if outage.is_over else [outage.cause, *figures]),
+            outage_cards.build_url("integration", outage.callers[0]),
+            "Show",
+        )
+
+
+def describe_doubts(callers: Iterable[Caller]) -> Iterator[ActionRow]:
+    """One row for each consumer and reason. A telemetry server that isn't read has its own notice."""
+    groups = defaultdict(list)
+    for caller in callers:
+        reading = caller.reading
+        if not reading.is_failing and reading.doubt not in (Doubt.SAMPLED, Doubt.UNREAD):
+            groups[caller.consumer.slug, caller.environment.pk, reading.doubt].append(caller)
+    for group in groups.values():
+        first = group[0]
+        providers = ", ".join(sorted({caller.provider.name for caller in group}))
+        yield ActionRow(
+            DUE,
+            first.reading.ends_at if first.reading.ends_s else None,
+            "last seen",
+            "dashed",
+            f"Not known: the calls of {first.consumer.name}",
+            first.environment.name,
+            f"{first.reading.reason} It calls {providers}.",
+            outage_cards.build_url("integration", first),
+            "Show",
         )
 
 
@@ -47,7 +70,7 @@ def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
         is_urgent = alert.severity in URGENT_SEVERITIES and (environment is None or environment.is_production)
         query = {"environment": environment.slug} if environment else None
         yield ActionRow(
-            LATE if is_urgent else DUE,
+            NOW if is_urgent else DUE,
             alert.started_at,
             "began",
             "bell",

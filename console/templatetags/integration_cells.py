@@ -62,10 +62,10 @@ def render_status(row: Any) -> SafeString:
 
 
 def _render_errors(row: Any) -> str:
-    health = Health.add_up(row.samples)
-    if health.calls_per_minute:
-        return f'<span class="nowrap">{health.error_percent:.1f} %</span>'
-    return f'<span class="faint nowrap">{"No calls" if health.has_traffic else "No data"}</span>'
+    reading = Health.parse(row.health).headline
+    if reading is None:
+        return '<span class="faint nowrap">No data</span>'
+    return f'<span class="nowrap" title="{escape(reading.reason or reading.period)}">{reading.figure}</span>'
 
 
 def _render_version(row: Any) -> str:

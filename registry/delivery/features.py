@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from typing import Any
 
 ROLLOUTS, GRANTS = "rollouts", "grants"
+LAST_REPORT = "last-report"
+"""Not a setting: a process that ends normally names it in its last report."""
 SETTINGS = {
     "operations": ("operations", "operation policies"),
     "retry-budget": ("retry_budget.share_percent", "the retry budget"),
@@ -18,7 +20,7 @@ SETTINGS = {
 
 def parse_features(header: str) -> frozenset[str]:
     """Return the known features in a header."""
-    return frozenset(name.strip() for name in header.split(",")) & {ROLLOUTS, GRANTS, *SETTINGS}
+    return frozenset(name.strip() for name in header.split(",")) & {ROLLOUTS, GRANTS, LAST_REPORT, *SETTINGS}
 
 
 def has_newer_settings(settings: Mapping[str, Any]) -> bool:

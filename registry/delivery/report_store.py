@@ -71,7 +71,7 @@ _READ_PREVIOUS = """
         WHERE instance_id = report.instance_id AND integration_id = report.integration_id
     )
 """
-# An instance shows the last report of any process with its name.
+# An instance shows the last report of any process with its name. A breaker keeps the time of its first opening.
 _SAVE_REPORTS = """
     WITH report AS (
         SELECT * FROM json_to_recordset(%(rows)s::json) AS sent (instance bigint, started_at timestamptz,
@@ -93,7 +93,14 @@ _SAVE_REPORTS = """
         reported_at = EXCLUDED.reported_at, release_number = EXCLUDED.release_number,
         content_hash = EXCLUDED.content_hash, applied_at = EXCLUDED.applied_at,
         refused_number = EXCLUDED.refused_number, refused_reason = EXCLUDED.refused_reason,
-        breakers = EXCLUDED.breakers, counters = EXCLUDED.counters, shares = EXCLUDED.shares
+        counters = EXCLUDED.counters, shares = EXCLUDED.shares,
+        breakers = CASE WHEN EXCLUDED.breakers @? '$.*.state ? (@ == "open" || @ == "half_open")' THEN (
+            SELECT jsonb_object_agg(key, CASE
+                WHEN value ->> 'state' IN ('open', 'half_open') AND before ->> 'state' IN ('open', 'half_open')
+                THEN value || jsonb_build_object('opened_at', coalesce(before -> 'opened_at', before -> 'since'))
+                ELSE value END)
+            FROM jsonb_each(EXCLUDED.breakers), jsonb_extract_path(registry_instancereport.breakers, key) before
+        ) ELSE EXCLUDED.breakers END
 """
 _COUNT_IN_ROLLOUT = """
     UPDATE registry_rollout SET new_calls = new_calls + %(new_calls)s, new_errors = new_errors + %(new_errors)s,

@@ -40,11 +40,12 @@ from .live.rollouts import Rollout
 from .live.schedules import ScheduledRelease
 from .marks import DatabaseMark
 from .monitoring.alerts import Alert
+from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.observations import Measurement, Observation
 from .monitoring.scenarios import ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
-from .monitoring.telemetry import NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
+from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
 from .monitoring.traffic_snapshots import TrafficSnapshot
 from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
 from .organisation import Organisation, ReviewMode

@@ -59,6 +59,8 @@ _OF_ENVIRONMENT = (
     Dependent(models.HealthPoint, "environment", "health history of", OF_INTEGRATION),
     Dependent(models.Alert, "environment", "alerts", "name"),
     Dependent(models.Measurement, "environment", "measured calls to", "provider"),
+    Dependent(models.ObservedReading, "environment", "current readings of", OF_INTEGRATION),
+    Dependent(models.LeftOutCalls, "environment", "calls that were left out of", "source"),
     Dependent(models.Observation, "environment", "observations", "title"),
 )
 _OF_PROPOSAL = (
@@ -85,6 +87,7 @@ _OF_PROPOSAL = (
     Dependent(models.HealthPoint, "integration", "health history in", OF_ENVIRONMENT),
     Dependent(models.Alert, "integration", "alerts", "name"),
     Dependent(models.Measurement, "integration", "measured calls to", "provider"),
+    Dependent(models.ObservedReading, "integration", "current readings in", OF_ENVIRONMENT),
     Dependent(models.Observation, "integration", "observations", "title"),
 )
 DEPENDENTS: dict[type[Model], tuple[Dependent, ...]] = {

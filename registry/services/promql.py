@@ -11,6 +11,7 @@ from urllib.parse import urlencode
 import httpcore
 from cryptography.fernet import InvalidToken
 from django.conf import settings
+from pydantic_core import from_json
 
 from registry.models import TelemetryServer
 from registry.outgoing import outgoing_http, outgoing_routes
@@ -54,7 +55,7 @@ class Client:
         if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
             raise ServerError(f"The server refuses the credentials or the tenant ({response.status}).")
         try:
-            return _parse_answer(json.loads(response.body))
+            return _parse_answer(from_json(response.body))
         except _MALFORMED:
             is_ok = response.status == HTTPStatus.OK
             raise ServerError(
@@ -135,8 +136,7 @@ def _parse_series(answer: Any) -> list[Series]:
 
 
 def _check_labels(labels: dict[str, str]) -> dict[str, str]:
-    if not all(isinstance(text, str) for text in labels.values()):
-        raise TypeError
+    "".join(labels.values())  # Raises TypeError unless all are texts.
     return labels
 
 

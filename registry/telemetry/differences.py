@@ -64,9 +64,15 @@ def locate_setting(contract: Contract, environment: str, part: str, name: str) -
     return f"{locate_contract(contract)}.policy{step}.{part}.{name}"
 
 
+def find_shortest_timeout_ms(policy: Policy) -> int | None:
+    return min(filter(None, (getattr(getattr(policy, part), name) for part, name in TIMEOUTS)), default=None)
+
+
 def compare_policy(contract: Contract, environment: str, summary: Summary) -> Iterator[Difference]:
+    policy = contract.policy.for_environment(environment)
+    summary = summary.apply_timeout(find_shortest_timeout_ms(policy))
     yield from _compare_timeouts(contract, environment, summary)
-    limits = contract.policy.for_environment(environment).rate_limit
+    limits = policy.rate_limit
     for name, (kind, label) in LIMITS.items():
         limit = getattr(limits, name)
         (peak, scope) = find_peak(limits, name, summary)

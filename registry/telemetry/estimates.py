@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from registry.design.record.contracts import Contract
 
-from .differences import LIMITS, TIMEOUTS, find_peak, locate_contract, locate_setting
+from .differences import LIMITS, TIMEOUTS, find_peak, find_shortest_timeout_ms, locate_contract, locate_setting
 from .proposals import MIN_CALLS
 from .summary import Summary
 from .wording import format_p99, format_percent, format_rough
@@ -28,6 +28,7 @@ class Estimate:
 
 def list_estimates(contract: Contract, environment: str, summary: Summary) -> Iterator[Estimate]:
     policy = contract.policy.for_environment(environment)
+    summary = summary.apply_timeout(find_shortest_timeout_ms(policy))
     expected = contract.expected_requests_per_minute
     usual_load, peak_load = format_rough(summary.usual_per_minute), format_rough(summary.peak_per_minute)
     pointer = f"{locate_contract(contract)}.expected_requests_per_minute"
@@ -51,9 +52,10 @@ def list_estimates(contract: Contract, environment: str, summary: Summary) -> It
         yield Estimate(pointer, label.removeprefix("the ").capitalize(), setting, measured, precision=BURSTS)
     pointer = locate_setting(contract, environment, "circuit_breaker", "failure_percent")
     setting = _format_setting(policy.circuit_breaker.failure_percent, "% failures")
-    yield Estimate(
-        pointer, "Circuit breaker", setting, f"{format_percent(summary.failed / summary.calls)} of calls failed"
-    )
+    measured = "It isn't known how many calls failed"
+    if summary.are_outcomes_known:
+        measured = f"{format_percent(summary.failed / summary.calls)} of calls failed"
+    yield Estimate(pointer, "Circuit breaker", setting, measured)
 
 
 def _format_setting(number: int | None, unit: str) -> str:

@@ -2,10 +2,12 @@
 
 import math
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
+NEAR_TIMEOUT = 0.8
+MAX_UNKNOWN_SHARE = 0.01
 Buckets = dict[tuple[float, float], float]
 """The calls between two durations in ms. Both limits are stored, because services may change their buckets."""
 
@@ -32,11 +34,20 @@ class Summary:
     refused: float = 0
     cut_off: float = 0
     """The calls that the provider refused as too many, and those that hit the client's timeout."""
+    unknown: float = 0
+    """The calls whose outcome no known label states."""
+    waits: dict[float, float] = field(default_factory=dict)
+    """The other calls without an answer, by how many ms they took on average."""
 
     @classmethod
     def from_json(cls, stored: Mapping[str, Any]) -> "Summary":
         buckets = {(low, math.inf if high is None else high): calls for low, high, calls in stored["buckets"]}
-        parts = stored.get("refused", 0), stored.get("cut_off", 0)
+        parts = (
+            stored.get("refused", 0),
+            stored.get("cut_off", 0),
+            stored.get("unknown", 0),
+            dict(stored.get("waits", ())),
+        )
         return cls(stored["calls"], stored["failed"], buckets, dict(stored["loads"]), stored["instance_peak"], *parts)
 
     def to_json(self) -> dict[str, Any]:
@@ -51,6 +62,8 @@ class Summary:
             "instance_peak": self.instance_peak_per_minute,
             "refused": round(self.refused, 3),
             "cut_off": round(self.cut_off, 3),
+            "unknown": round(self.unknown, 3),
+            "waits": [[wait_ms, round(calls, 3)] for wait_ms, calls in sorted(self.waits.items())],
             "episodes": [],  # Release 0.3.0 expects it, and may run during an upgrade.
         }
 
@@ -60,11 +73,25 @@ class Summary:
         self.failed += other.failed
         self.refused += other.refused
         self.cut_off += other.cut_off
+        self.unknown += other.unknown
+        for wait_ms, calls in other.waits.items():
+            self.waits[wait_ms] = self.waits.get(wait_ms, 0) + calls
         self.instance_peak_per_minute = max(self.instance_peak_per_minute, other.instance_peak_per_minute)
         for limits, calls in other.buckets.items():
             self.buckets[limits] = self.buckets.get(limits, 0) + calls
         for load, seconds in other.seconds_by_load.items():
             self.seconds_by_load[load] = self.seconds_by_load.get(load, 0) + seconds
+
+    def apply_timeout(self, timeout_ms: int | None) -> "Summary":
+        """Count the calls that went unanswered for this long as cut off. Many clients have no label for that."""
+        if not timeout_ms or not self.waits:
+            return self
+        shorter = {wait_ms: calls for wait_ms, calls in self.waits.items() if wait_ms < NEAR_TIMEOUT * timeout_ms}
+        return replace(self, cut_off=self.cut_off + sum(self.waits.values()) - sum(shorter.values()), waits=shorter)
+
+    @property
+    def are_outcomes_known(self) -> bool:
+        return self.unknown <= MAX_UNKNOWN_SHARE * self.calls
 
     @property
     def error_percent(self) -> float:
@@ -110,23 +137,30 @@ class Summary:
         if not self.timed_calls:
             return None
         edges = sorted({edge for limits in self.buckets for edge in limits})
-        for low, high in pairwise(edges):
-            if high == math.inf:
-                return Range(low, low, high)
-            after = self.estimate_share_slower(high).likely
-            if after <= 0.01:
-                before = self.estimate_share_slower(low).likely
+        after = 0.0
+        for high, low in pairwise(reversed(edges)):
+            before = self.estimate_share_slower(low).likely
+            if before > 0.01:
+                if high == math.inf:
+                    return Range(low, low, high)
                 return Range(low, low + (high - low) * (before - 0.01) / (before - after), high)
+            after = before
         return None
 
     def count_in_buckets(self, limits_ms: Iterable[float]) -> list[int]:
         """Return the calls in buckets with these upper limits, and those beyond the last."""
         total = self.timed_calls
-        faster = [round(total * (1 - self._share_known_slower(limit))) for limit in limits_ms]
+        faster = [round(self._count_faster(limit)) for limit in limits_ms]
         return [upper - lower for lower, upper in pairwise([0, *faster, round(total)])]
 
-    def _share_known_slower(self, limit_ms: float) -> float:
-        return self.estimate_share_slower(limit_ms).likely if self.timed_calls else 0
+    def _count_faster(self, limit_ms: float) -> float:
+        faster = 0.0
+        for (low, high), calls in self.buckets.items():
+            if high <= limit_ms:
+                faster += calls
+            elif low < limit_ms:
+                faster += calls / 2 if high == math.inf else calls * (limit_ms - low) / (high - low)
+        return faster
 
 
 def combine_simultaneous(summaries: list[Summary], *, are_concurrent: bool) -> Summary:

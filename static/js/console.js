@@ -172,3 +172,11 @@ window.addEventListener("resize", updateTabStops);
 queryAll("[data-follows]").forEach(followRail);
 queryAll("button[data-opens][hidden], button[data-copies][hidden], [data-needs-script][hidden]").forEach((button) => { button.hidden = false; });
 if (matchMedia("(max-width: 64rem)").matches) queryAll("details[data-folds-when-narrow]").forEach((details) => { details.open = false; });
+
+// The banner renews the parts that show the current reading, except in a hidden page and where someone works.
+document.addEventListener("htmx:beforeRequest", (event) => {
+  if (event.target.id === "banner" && document.hidden) event.preventDefault();
+});
+document.addEventListener("htmx:oobBeforeSwap", (event) => {
+  if (event.detail.target.matches("#comparison:has(details[open], :focus), #concerns:has(:focus-visible)")) event.detail.shouldSwap = false;
+});

@@ -3,7 +3,7 @@
 
 (() => {
   const REFRESH_MS = 15000;
-  const MARK_STYLES = { release: ["--ink-faint", []], override: ["--warn", [4, 3]], alert: ["--bad", [2, 2]] };
+  const MARK_STYLES = { release: ["--ink-faint", []], override: ["--warn", [4, 3]], alert: ["--warn", [2, 2]] };
   const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
   const shortNumbers = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
   const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", timeZone: "UTC" });
@@ -32,6 +32,12 @@
   const getMeasures = (figure) => figure.dataset.measures.split(" ");
 
   function showValue(figure, pointedIndex) {
+    const { current, currentDetail } = figure.querySelector("figcaption").dataset;
+    if (current && pointedIndex == null) {
+      figure.querySelector("[data-value]").textContent = current;
+      figure.querySelector("[data-detail]").textContent = currentDetail;
+      return;
+    }
     const measures = getMeasures(figure);
     const index = pointedIndex ?? health.series[measures[0]].findLastIndex((value) => value !== null);
     const values = measures.map((measure) => {
@@ -41,7 +47,7 @@
       return prefix + (value === null || value === undefined ? "–" : `${numbers.format(value)} ${unit}`);
     });
     const start = health.times[index];
-    const isCurrent = index >= health.times.length - 2;
+    const isCurrent = pointedIndex == null && index >= health.times.length - 2;
     const details = [...values.slice(1), ...(isCurrent || index < 0 ? [] : [`at ${formatTime(start)}`])];
     figure.querySelector("[data-value]").textContent = index < 0 ? "" : values[0];
     figure.querySelector("[data-detail]").textContent = index < 0 ? "" : details.join(" ");
@@ -68,7 +74,7 @@
     const { left, top, width, height } = plot.bbox;
     if (measure in health.levels) {
       const y = plot.valToPos(health.levels[measure], "y", true);
-      drawLine(plot, ["--bad", [6, 4]], [left, y], [left + width, y]);
+      drawLine(plot, ["--ink-faint", [6, 4]], [left, y], [left + width, y]);
     }
     for (const mark of health.marks) {
       const x = Math.min(plot.valToPos(mark.time, "x", true), left + width);
@@ -137,6 +143,10 @@
     section.querySelector("[data-sources]").textContent = health.sources.length ? `Calls from: ${health.sources.join(", ")}` : "";
     section.querySelectorAll("figure").forEach(drawFigure);
   }
+
+  document.addEventListener("htmx:oobAfterSwap", () => {
+    if (health) section.querySelectorAll("figure").forEach((figure) => showValue(figure, plots.get(figure)?.cursor.idx));
+  });
 
   refresh();
   setInterval(() => document.hidden || refresh(), REFRESH_MS);

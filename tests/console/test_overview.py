@@ -11,12 +11,14 @@ from django.utils import timezone
 from console import policy_picture
 from registry.design.record.contracts import Contract
 from registry.models import Environment, HealthPoint, System
-from registry.services.live import instances, troubles
+from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import health_history
 from tests import landscape
 from tests.console.browsing import browse, text
 from tests.queries import QueryLimit
+from tests.reporting import report_minutes
+from tests.telemetry import Calls, observe
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -61,7 +63,7 @@ def test_samples_become_rates_percentiles_and_gaps(approved, ann, report):
     assert [len(values) for values in series.values()] == [60] * 8
     peak = series["open_breakers"].index(1)
     assert [series[name][peak] for name in ("calls", "error_percent", "p50_ms")] == [200, 5, 75]
-    assert series["calls"][peak + 1 : peak + 3] == [None, None]
+    assert series["calls"][peak + 1 : peak + 3] == [None, 100], "calls after a pause are charted too"
     assert series["budget_percent"][peak - 1] == 100 > series["budget_percent"][peak]
     assert set(series["consumer_lag"]) == {None}
 
@@ -104,9 +106,9 @@ def test_the_overview_says_what_needs_attention(approved, ann, report):
     assert "No service is connected yet." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
-    with QueryLimit(15):
+    with QueryLimit(20):
         page = text(client.get(url))
-    assert "The breaker of payments-api is open in 1 of 2 instances" in page
+    assert "Breaker open in 1 of 2." in page
     assert "Circuit breaker open in 1 of 2" in page
     assert approved.in_force.record.overview.purpose in html.unescape(page)
 
@@ -140,9 +142,9 @@ def test_lists_show_the_error_rate(approved, ann, report):
     client = browse(ann)
     assert "No data" in text(client.get("/integrations/?columns=state,health"))
     report(3, 100)
-    assert "No data" in text(client.get("/integrations/?columns=state,health")), "one sample says nothing about calls"
+    assert "Live 0 %" in text(client.get("/integrations/?columns=state,health"))
     report(0, 200, 30)
-    assert "30 % errors" in text(client.get("/integrations/?columns=state,health"))
+    assert "15 % failed 15 %" in text(client.get("/integrations/?columns=state,health"))
 
 
 def test_an_address_with_a_version_still_opens_the_document(approved, ann):
@@ -201,35 +203,39 @@ def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("totals", "failure"),
+    ("observed_share", "reported", "figure"),
     [
-        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", 40, 40)], "100 % errors"),
-        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", 40, 40), ("", 140, 90)], "75 % errors"),
-        ([("", 10, 0), ("", 110, 100), ("Istio", 9_000, 0)], "100 % errors"),
-        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", None, None)], "100 % errors"),
-        ([("", 10, 0), ("", 110, 0), ("Istio", 9_000, 5_000)], ""),
-        ([("", 10, 0), ("", 110, 100), ("", None, None), ("", None, None)], ""),
+        (1, (0, 40, 40), "100 % of 500 calls failed"),
+        (1, (0, 40, 0), "100 % of 500 calls failed"),
+        (1, (0, 400, 300), "75 % of 400 calls failed"),
+        (0, (0, 40, 40), "40 of 40 calls failed"),
+        (0.3, (0, 350, 0), ""),
+        (0, (7, 400, 400), ""),
     ],
-    ids=["first SDK", "both", "last SDK", "minute not read yet", "old failures", "no longer counted"],
+    ids=["first SDK", "one good SDK", "both", "one failing SDK", "retries succeed", "no longer counted"],
 )
-def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(approved, ann, totals, failure):
-    place = {"integration": approved, "environment": Environment.objects.get(slug="production"), "step_seconds": 60}
-    for minutes_ago, (source, calls, failed) in enumerate(reversed(totals)):
-        at = timezone.now() - timedelta(minutes=minutes_ago)
-        HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, source=source, calls=calls, failed=failed)
-    assert "".join(outage.health.failure for outage in troubles.list_outages(limit=5)) == failure
+def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(
+    approved, ann, report, observed_share, reported, figure
+):
+    observe(Calls(failure_share=observed_share))
+    report(*reported)
+    for url in (reverse("integration", args=[approved.slug]), "/problems/"):
+        page = text(browse(ann).get(url))
+        assert figure in page and ("fail in Production" in page) == bool(figure)
+
+
+def test_a_healthy_environment_hides_no_outage(approved, ann):
+    report_minutes((110, 0, "closed"))
+    report_minutes((90, 90, "closed"), environment="staging")
+    assert [card.outage.environment.slug for card in browse(ann).get("/problems/").context["cards"]] == ["staging"]
+
+
+def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):
+    report(0, 4, 1)
     page = text(browse(ann).get(reverse("integration", args=[approved.slug])))
-    assert failure in page if failure else "% errors" not in page
-
-
-def test_a_healthy_place_whose_source_changed_hides_no_outage(approved):
-    totals = {"production": [("Istio", 9_000, 5_000), ("", 10, 0), ("", 110, 0)], "staging": [("", 0, 0), ("", 90, 90)]}
-    for environment in Environment.objects.filter(slug__in=totals):
-        place = {"integration": approved, "environment": environment, "step_seconds": 60}
-        for minutes_ago, (source, calls, failed) in enumerate(reversed(totals[environment.slug])):
-            at = timezone.now() - timedelta(minutes=minutes_ago)
-            HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, source=source, calls=calls, failed=failed)
-    assert [outage.health.failure for outage in troubles.list_outages(limit=1)] == ["100 % errors"]
+    assert "Calls 4 calls" in page and "Error rate 1 of 4 calls failed" in page and "fail in Production" not in page
+    for period in ("hour", "day"):
+        assert list(filter(None, load_charts(ann, approved, period=period)["series"]["error_percent"])) == [25]
 
 
 @pytest.mark.slow
@@ -238,6 +244,7 @@ def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, r
     report(0 if is_reporting else 3, 10)
     client = browse(oncall)
     for action in ("stop-retries", "open-breaker"):
+        assert ("No instance reports" in text(client.get(reverse(action, args=[approved.slug])))) != is_reporting
         page = text(client.post(reverse(action, args=[approved.slug]), {"reason": "Down"}, follow=True))
         assert "in Production until" in page
         assert ("Calls only change for services that fetch" in page) != is_reporting

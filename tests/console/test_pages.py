@@ -38,6 +38,8 @@ FULL = [
     ("problems", {}, "", 20),
     ("problems", {}, "?source=alerts", 10),
     ("problems", {}, "?source=ended-alerts", 10),
+    ("problems", {}, "?source=left-out", 10),
+    ("sign-adopted", {}, "", 10),
     ("problems", {}, "?source=not-observed", 10),
     ("dialects", {"slug": "orders-to-payments"}, "", 10),
     ("dialects", {"slug": "orders-to-payments"}, "?environment=staging&revision=1.0", 10),

@@ -63,4 +63,8 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
     expect(page.get_by_text("21 of 21 in review")).to_be_visible()
     assert len(inputs) <= 30, inputs
     assert list(Integration.objects.values_list("current__state", flat=True)) == ["in_review"] * 21
+    assert list_layout_problems(other_page, page.url, "signing-adopted") == {}
+    use("field", "Confirm with your password", "a long phrase")
+    use("button", "Sign the selected designs")
+    expect(page.get_by_text("21 of 21 signed")).to_be_visible()
     assert System.objects.count() == 16 and not System.objects.filter(slug__regex=r"\d|webshop")

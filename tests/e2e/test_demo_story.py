@@ -33,15 +33,16 @@ def test_newcomer_follows_the_steps_of_the_readme(
 
 
 def break_provider(page: Page) -> None:
+    """An overview that is already open gets its banner by itself."""
+    overview = page.context.new_page()
+    overview.goto("/integrations/orders-to-payments/")
+    expect(overview.locator(".outage")).to_have_count(0)
     page.get_by_role("button", name="Fails with 500").click()
     expect(page.locator("#demo-payments")).to_contain_text("Not sent: the breaker is open", timeout=PATIENCE_MS)
+    expect(overview.locator(".outage")).to_contain_text("Breaker open", timeout=PATIENCE_MS)
+    expect(overview.locator("#topology .is-breaker.is-failing")).to_be_visible()
+    overview.close()
     page.get_by_role("link", name="Orders to payments").click()
-    # The instances report their breakers every few seconds.
-    for _ in range(PATIENCE_MS // 1_000):
-        if page.locator(".outage").is_visible():
-            break
-        page.wait_for_timeout(1_000)
-        page.reload()
 
 
 def stop_retries(page: Page) -> None:

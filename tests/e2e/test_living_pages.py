@@ -6,27 +6,34 @@ import pytest
 from django.utils import timezone
 from playwright.sync_api import expect
 
-from registry.models import Environment, HealthPoint, Integration
+from registry.models import Environment, HealthPoint, Integration, TrafficMinute
 from tests.e2e.writing import Author
+from tests.reporting import report_minutes
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 DRAFT = "/integrations/delivery-slots/design/"
 
 
-def test_charts_show_the_latest_value_or_how_to_get_data(visit, live_server, list_page_problems):
+def test_banner_diagram_and_charts_follow_the_current_reading_together(visit, live_server, list_page_problems):
     place = {
         "integration": Integration.objects.get(slug="orders-to-payments"),
         "environment": Environment.objects.get(slug="production"),
     }
     HealthPoint.objects.all().delete()
+    TrafficMinute.objects.all().delete()
     for minutes_ago, calls in ((1, 0), (0, 120)):
         at = timezone.now().replace(second=0, microsecond=0) - timedelta(minutes=minutes_ago)
         HealthPoint.objects.create(**place, step_seconds=60, starts_at=at, sampled_at=at, calls=calls, failed=0)
+    report_minutes((12, 0, "closed"))
     page = visit("ann")
     page.goto(f"{live_server.url}/integrations/orders-to-payments/")
-    expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("120 a minute")
+    expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("12 calls")
     expect(page.locator("[data-measures=calls] canvas")).to_be_visible()
     expect(page.get_by_text("Not measured in this period: latency, open breakers.")).to_be_visible()
+    report_minutes((100, 60, "closed"))
+    expect(page.locator(".outage")).to_contain_text("60 % of 100 calls failed", timeout=60_000)
+    assert page.locator("[data-measures=error_percent] [data-value]").inner_text() == "60 %"
+    assert page.locator("#topology .topo-label.is-failing").text_content() == "60 % failed"
     page.locator("#monitoring").scroll_into_view_if_needed()
     page.get_by_text("Files for monitoring tools").click()
     assert list_page_problems(page) == []

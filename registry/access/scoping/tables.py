@@ -88,6 +88,7 @@ CONDITIONS = {
             "registry_telemetryserver",
             "registry_observedpair",
             "registry_observedday",
+            "registry_leftoutcalls",
             "registry_observedtopic",
             "registry_namerule",
         ),

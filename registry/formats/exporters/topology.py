@@ -3,7 +3,7 @@
 import itertools
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
@@ -50,6 +50,8 @@ class LiveState:
     """By contract, the number of instances whose breaker is open, and the number of all that report."""
     dead_letters: Mapping[str, int]
     """By queue, the number of messages that wait."""
+    failures: Mapping[str, str] = field(default_factory=dict)
+    """By contract that is broken now, its figure."""
 
 
 NO_LIVE_STATE = LiveState({}, {})
@@ -80,6 +82,7 @@ class _Strand:
     above: tuple[str, ...] = ()
     below: str = ""
     css: str = ""
+    failure: str = ""
 
 
 class _Drawing:
@@ -151,7 +154,8 @@ class _Drawing:
             return
         message = call.contract.protocol == "amqp"
         css = "is-message" if message else "is-call"
-        self.strands.append(_Strand(row, keys, forward != message, (call.name,), call.protocol, css))
+        failure = self.live_state.failures.get(call.contract.name or "", "")
+        self.strands.append(_Strand(row, keys, forward != message, (call.name,), call.protocol, css, failure))
 
     def _place(self, column: str, node: Node, row: int) -> str:
         self.grid.columns[column].place(node, row)
@@ -259,6 +263,8 @@ class _Drawing:
         this row.
         """
         lines = [Text(line, "topo-label", LABEL, bold=strand.css == "is-call") for line in strand.above]
+        if strand.failure:
+            return [*lines, Text(strand.failure, "topo-label is-failing", LABEL, bold=True)]
         below = " · ".join(filter(None, (strand.below, *self._iter_far_ends(strand))))
         return [*lines, *([Text(below, "topo-label is-quiet", LABEL)] if below else [])]
 
@@ -325,9 +331,10 @@ class _Drawing:
 
     def _render_strand(self, strand: _Strand) -> Iterator[str]:
         y = self.grid.get_middle(strand.row)
+        css = f"{strand.css} is-failing" if strand.failure else strand.css
         for left_key, right_key in zip(strand.keys, strand.keys[1:], strict=False):
             points = self._route_line(self.boxes[left_key], self.boxes[right_key], y)
-            yield Edge(tuple(points if strand.rightward else reversed(points)), strand.css).svg()
+            yield Edge(tuple(points if strand.rightward else reversed(points)), css).svg()
         gap = self._find_gap(strand)
         if gap is not None:
             self._add_labels(strand, gap, y)
@@ -432,7 +439,8 @@ class _Drawing:
             start, end = self.boxes[call.caller.key], self.boxes[call.callee.key]
             port, arrival = self._get_port(start, end.center[1]), self._get_port(end, start.center[1])
             x = max(start.right, end.right) + self._claim_track(start.right)
-            yield Edge(((start.right, port), (x, port), (x, arrival), (end.right, arrival)), "is-call").svg()
+            css = "is-call is-failing" if call.contract.name in self.live_state.failures else "is-call"
+            yield Edge(((start.right, port), (x, port), (x, arrival), (end.right, arrival)), css).svg()
             label = Text(" · ".join(filter(None, (call.name, call.protocol))), "topo-label", LABEL)
             self.label_svgs.append(label.render_at(start.center[0], start.bottom + 17, start.width))
 

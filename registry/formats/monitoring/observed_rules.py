@@ -3,11 +3,13 @@
 from collections.abc import Iterator
 
 from .subject import ObservedCalls, Subject
+from .telemetry import Measure
 
 CALLS = "contract:observed_calls:rate5m"
 FAILURES = "contract:observed_failures:rate5m"
 LATENCY = "contract:observed_latency_ms:p99_5m"
 WINDOW = "5m"
+MEASURES: tuple[Measure, ...] = ("calls", "errors")
 
 
 def list_observed_rules(subject: Subject) -> Iterator[dict[str, object]]:
@@ -23,10 +25,13 @@ def list_observed_rules(subject: Subject) -> Iterator[dict[str, object]]:
 def _list_expressions(observed: ObservedCalls) -> Iterator[tuple[str, str]]:
     source = observed.source
     selectors = observed.selectors
-    calls = f"sum({source.build_rate('calls', WINDOW, selectors)})"
-    yield CALLS, calls
+    lost = source.build_lost_rate(WINDOW, selectors)
+    calls, failures = (
+        " or ".join(filter(None, (source.build_rate(measure, WINDOW, selectors), lost))) for measure in MEASURES
+    )
+    yield CALLS, f"sum({calls})"
     # Until the first failure, there is no series that counts failures.
-    yield FAILURES, f"sum({source.build_rate('errors', WINDOW, selectors)}) or 0 * {calls}"
+    yield FAILURES, f"sum({failures}) or 0 * sum({calls})"
     if buckets := source.build_rate("latency", WINDOW, selectors):
         yield LATENCY, f"{source.bucket_ms} * histogram_quantile(0.99, sum by (le) ({buckets}))"
 

@@ -3,10 +3,14 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from itertools import product
 from typing import Literal
 
 from registry.support.metric_labels import PORT_LABELS, SHARED_JOBS
+
+from .counting import RATE_WINDOW_S, build_growth, format_window
+from .outcomes import Outcomes, describe_grpc, describe_http, describe_istio, format_matchers
 
 Measure = Literal["calls", "errors", "refused", "cut_off", "latency"]
 Selector = tuple[str, str, str, str]
@@ -14,6 +18,7 @@ Selector = tuple[str, str, str, str]
 OWN = "own"
 WINDOW_VARIABLE = "$window"
 INSTANCE_LABELS = ("exported_pod", "exported_instance", "pod", "service_instance_id", "instance")
+METHOD_LABELS = ("rpc_service", "rpc_method", "grpc_method")
 TARGET_INFO, TARGET_SERVICE = "target_info", "target_service"
 """OpenTelemetry's exporters name the service in a series of its own. A query copies that name into this label."""
 NATIVE_LIMITS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
@@ -35,14 +40,15 @@ class Source:
     client_labels: tuple[str, ...]
     server_labels: tuple[str, ...]
     calls: tuple[str, ...]
-    errors: tuple[str, ...]
     latency: tuple[str, ...] = ()
-    """These three are alternatives, each a metric with its matchers and without the closing brace."""
+    errors: tuple[str, ...] = ()
+    """These three have alternatives, each a metric with its matchers and without the closing brace."""
+    outcomes: Outcomes = field(default_factory=Outcomes)
+    """How labels tell failures, unless these have a metric of their own in `errors`."""
+    left_out: tuple[tuple[str, str], ...] = ()
+    """The series that `calls` doesn't select, each with the reason."""
     protocol: str = ""
     """http or grpc; tcp if it only shows that data flows; "" if it has the calls of all protocols."""
-    refusal: str = ""
-    timeout: str = ""
-    """Matchers with =~ for the calls that the provider refused as too many, and those that the client cut off."""
     bucket_ms: int = 1_000
     """The unit of the label `le`."""
     label_filter: str = ""
@@ -60,6 +66,10 @@ class Source:
         return (*self.client_labels, *self.server_labels, *ports)
 
     @property
+    def is_exact(self) -> bool:
+        return not self.is_sampled and self.protocol != "tcp"
+
+    @property
     def is_on_server(self) -> bool:
         return any(re.fullmatch(_to_pattern(self.calls[0]), name) for name in self.known_metrics)
 
@@ -69,10 +79,68 @@ class Source:
         for selector in selectors or (None,):
             matchers = self._match_pair(selector) if selector else ""
             rate = " or ".join(self._list_rates(measure, window, matchers))
-            if rate and selector and selector[0] == TARGET_SERVICE:
-                rate = f"(({rate}) and on (job, instance) {TARGET_INFO}{{service_name={quote(selector[1])}}})"
-            rates.append(rate)
+            rates.append(_narrow_to_target(rate, selector))
         return " or ".join(filter(None, rates))
+
+    def build_count_query(self, measure: Literal["calls", "errors"], seconds: float) -> str:
+        """Return the calls per second of the last `seconds`, by pair and outcome. Empty without such a metric."""
+        siblings = next(iter(self._list_counters()), "")
+        growths = []
+        for metric in getattr(self, measure):
+            for series, is_native in self._list_series(metric):
+                if is_native:
+                    growths.append(f"histogram_count(rate({series}[{format_window(max(seconds, RATE_WINDOW_S))}]))")
+                else:
+                    growths.append(build_growth(series, series if measure == "calls" else siblings, seconds))
+        return self._aggregate("sum", growths, *self.outcomes.labels)
+
+    def build_sample_time_query(self) -> str:
+        return self._aggregate("max", [f"timestamp({series})" for series in self._list_counters()])
+
+    def build_wait_query(self, seconds: float) -> str:
+        """Return how long the latest calls without an answer took on average, in the unit of the buckets."""
+        counters = []
+        for condition in (*self.outcomes.cut_off, *self.outcomes.unanswered):
+            counters += self._list_counters(format_matchers(condition))
+        counters = [series for series in counters if "_count{" in series]
+        durations = [series.replace("_count{", "_sum{", 1) for series in counters]
+        if not counters:
+            return ""
+
+        def add_up(function: str, all_series: list[str]) -> str:
+            rates = [f"{function}({series}[{format_window(seconds)}])" for series in all_series]
+            return self._aggregate("sum", rates, *self.outcomes.labels)
+
+        functions = ("irate", "rate") if seconds <= RATE_WINDOW_S else ("rate",)
+        return " or ".join(f"{add_up(name, durations)} / ({add_up(name, counters)} > 0)" for name in functions)
+
+    def build_lost_name_query(self, seconds: float) -> str:
+        """Return the pairs with a gRPC method that is also called without a provider's name."""
+        if self.protocol != "grpc":
+            return ""
+        counters = zip(self._list_counters(self._match_nameless()), self._list_counters(), strict=True)
+        growths = [build_growth(series, siblings, seconds) for series, siblings in counters]
+        nameless = " or ".join(growths)
+        shared = ", ".join((*self.client_labels, *METHOD_LABELS))
+        named = [f"({series} and on ({shared}) (({nameless}) > 0))" for series in self._list_counters()]
+        return self._aggregate("count", named)
+
+    def build_lost_rate(self, window: str, selectors: Sequence[Selector]) -> str:
+        """Return the failures without a provider's name in the methods of these pairs, while these have no calls."""
+        if self.protocol != "grpc" or not self._list_counters():
+            return ""
+        nameless, named = [], []
+        for selector in selectors:
+            matchers = ", ".join([*_match_name(self.client_labels, *selector[:2]), self._match_nameless()])
+            nameless.append(_narrow_to_target(" or ".join(self._list_rates("errors", window, matchers)), selector))
+            named += [f"last_over_time({series}[6h])" for series in self._list_counters(self._match_pair(selector))]
+        same_methods = f"({' or '.join(nameless)}) and on ({', '.join(METHOD_LABELS)}) ({' or '.join(named)})"
+        return f"({same_methods} unless on () (sum({self.build_rate('calls', '1m', selectors)}) > 0))"
+
+    def list_left_out_queries(self, window: str) -> Iterator[tuple[str, str]]:
+        for metric, reason in self.left_out:
+            rates = [f"rate({series}[{window}])" for series, _ in self._list_series(metric)]
+            yield f"{self._aggregate('sum', rates)} > 0", reason
 
     def build_query(self, measure: Measure, window: str, *more_labels: str) -> str:
         """Return the rates of all pairs. Empty if the source doesn't have the measure."""
@@ -86,25 +154,45 @@ class Source:
 
     def build_new_series_query(self, window: str) -> str:
         """Return the pairs with counters that appeared in the window. A rate doesn't include their first calls."""
-        counters = (series for series, is_native in self._list_series(self.calls[0]) if not is_native)
-        new_counters = " or ".join(f"({series} > 0 unless {series} offset {window})" for series in counters)
-        return f"count by ({', '.join(self.labels)}) ({self._name_targets(new_counters)})" if new_counters else ""
+        new_counters = [f"({series} > 0 unless {series} offset {window})" for series in self._list_counters()]
+        return self._aggregate("count", new_counters)
+
+    def _aggregate(self, function: str, alternatives: Sequence[str], *more_labels: str) -> str:
+        if not alternatives:
+            return ""
+        labels = ", ".join((*self.labels, *more_labels))
+        return f"{function} by ({labels}) ({self._name_targets(' or '.join(alternatives))})"
+
+    def _list_counters(self, *matchers: str) -> list[str]:
+        counters = []
+        for metric in self.calls:
+            counters += [series for series, is_native in self._list_series(metric, *matchers) if not is_native]
+        return counters
 
     def _list_rates(self, measure: Measure, window: str, pair_filter: str) -> Iterator[str]:
-        metrics, matcher = {
-            "calls": (self.calls, ""),
-            "errors": (self.errors, ""),
-            "refused": (self.calls if self.refusal else (), self.refusal),
-            "cut_off": (self.calls if self.timeout else (), self.timeout),
-            "latency": (self.latency, self.timeout.replace("=~", "!~", 1)),
+        if measure == "latency":
+            yield from self._list_latency_rates(window, pair_filter)
+            return
+        metrics = self.calls
+        conditions = {
+            "calls": ({},),
+            "errors": self.outcomes.failures,
+            "refused": self.outcomes.refused,
+            "cut_off": self.outcomes.cut_off,
         }[measure]
-        for metric in metrics:
-            for series, is_native in self._list_series(metric, matcher, pair_filter):
+        if measure == "errors" and self.errors:
+            metrics, conditions = self.errors, ({},)
+        for metric, condition in product(metrics, conditions):
+            for series, is_native in self._list_series(metric, format_matchers(condition), pair_filter):
                 rate = f"rate({series}[{window}])"
-                if is_native and measure == "latency":
-                    yield self._cut_into_buckets(rate)
-                else:
-                    yield f"histogram_count({rate})" if is_native else rate
+                yield f"histogram_count({rate})" if is_native else rate
+
+    def _list_latency_rates(self, window: str, pair_filter: str) -> Iterator[str]:
+        """A call without an answer is no latency."""
+        for metric in self.latency:
+            for series, is_native in self._list_series(metric, self.outcomes.answered, pair_filter):
+                rate = f"rate({series}[{window}])"
+                yield self._cut_into_buckets(rate) if is_native else rate
 
     def _list_series(self, metric: str, *more_matchers: str) -> Iterator[tuple[str, bool]]:
         """Yield a selector for each spelling that the server has, and whether it is of a native histogram."""
@@ -140,16 +228,26 @@ class Source:
             server = host
         elif server_label in PORT_LABELS:
             matchers.append(f'{PORT_LABELS[server_label]}=~"|80|443"')
-        for labels, label, name in (
-            (self.client_labels, client_label, client),
-            (self.server_labels, server_label, server),
-        ):
-            earlier_labels = (earlier for earlier in labels[: labels.index(label)] if earlier != TARGET_SERVICE)
-            matchers += [
-                f'job=~"|{SHARED_JOBS}"' if earlier == "job" else f'{earlier}=""' for earlier in earlier_labels
-            ]
-            matchers += [] if label == TARGET_SERVICE else [f"{label}={quote(name)}"]
+        matchers += _match_name(self.client_labels, client_label, client)
+        matchers += _match_name(self.server_labels, server_label, server)
         return ", ".join(matchers)
+
+    def _match_nameless(self) -> str:
+        return ", ".join(f'{label}=""' for label in self.server_labels)
+
+
+def _match_name(labels: tuple[str, ...], label: str, name: str) -> list[str]:
+    earlier_labels = (earlier for earlier in labels[: labels.index(label)] if earlier != TARGET_SERVICE)
+    matchers = [f'job=~"|{SHARED_JOBS}"' if earlier == "job" else f'{earlier}=""' for earlier in earlier_labels]
+    if label != TARGET_SERVICE:
+        matchers.append(f"{label}={quote(name)}")
+    return matchers
+
+
+def _narrow_to_target(rate: str, selector: Selector | None) -> str:
+    if rate and selector and selector[0] == TARGET_SERVICE:
+        return f"(({rate}) and on (job, instance) {TARGET_INFO}{{service_name={quote(selector[1])}}})"
+    return rate
 
 
 def _to_pattern(metric: str) -> str:
@@ -175,8 +273,11 @@ class OwnSource(Source):
     def is_on_server(self) -> bool:
         return True
 
-    def build_new_series_query(self, window: str) -> str:
-        return ""
+    def build_count_query(self, measure: Literal["calls", "errors"], seconds: float) -> str:
+        return self.build_query(measure, format_window(max(seconds, RATE_WINDOW_S)))
+
+    def _list_counters(self, *matchers: str) -> list[str]:
+        return []
 
 
 def _add_label(expression: str, label: str, text: str) -> str:
@@ -184,32 +285,32 @@ def _add_label(expression: str, label: str, text: str) -> str:
 
 
 def build_own_source(calls: str, errors: str, latency: str) -> Source:
-    queries = (calls,), (errors,), (latency,) if latency else ()
+    queries = (calls,), (latency,) if latency else (), (errors,)
     return OwnSource(OWN, "Own queries", ("client",), ("server",), *queries, is_per_instance=False)
 
 
-def _describe_histogram(metric: str, *failures: str) -> tuple[tuple[str, ...], tuple[str, ...], tuple[str, ...]]:
-    return (f"{metric}_count",), tuple(f"{metric}_count{{{failure}" for failure in failures), (f"{metric}_bucket",)
+def _describe_histogram(metric: str) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    return (f"{metric}_count",), (f"{metric}_bucket",)
 
 
-def _describe_istio(name: str, label: str, matchers: str) -> Iterator[Source]:
+def _describe_istio(name: str, label: str, reporter: str) -> Iterator[Source]:
     """Each reporter counts the same calls, so each is a source."""
-    for suffix, protocol, operator, refusal, timeout in (
-        ("", "http", "!=", 'response_code=~"429"', 'response_flags=~".*(UT|DC).*"'),
-        ("_grpc", "grpc", "=", 'grpc_response_status=~"8"', 'grpc_response_status=~"4"'),
-    ):
-        selection = f'{matchers}, request_protocol{operator}"grpc"'
-        calls = f"istio_requests_total{{{selection}"
+    for suffix, protocol, operator in (("", "http", "!="), ("_grpc", "grpc", "=")):
+        selection = f'reporter="{reporter}", request_protocol{operator}"grpc"'
+        left_out = []
+        if reporter != "source":
+            outside = f'istio_requests_total{{{selection}, source_workload="unknown"'
+            left_out.append((outside, "The caller is outside the mesh."))
+            selection += ', source_workload!="unknown"'
         yield Source(
             name + suffix,
             f"{label}, gRPC" if suffix else label,
             *_ISTIO_LABELS,
-            (calls,),
-            (f'{calls}, response_code=~"5..|0"', f'{calls}, grpc_response_status=~"{_GRPC_FAILURES}"'),
+            (f"istio_requests_total{{{selection}",),
             (f"istio_request_duration_milliseconds_bucket{{{selection}",),
-            protocol,
-            refusal,
-            timeout,
+            outcomes=describe_istio(protocol),
+            left_out=tuple(left_out),
+            protocol=protocol,
             bucket_ms=1,
             is_per_instance=name == "istio",
             is_of_client=name == "istio",
@@ -219,50 +320,47 @@ def _describe_istio(name: str, label: str, matchers: str) -> Iterator[Source]:
 _SERVICE_LABELS = ("service_name", "exported_job", TARGET_SERVICE, "job", "app_kubernetes_io_name", "app")
 # The destination's workload is unknown when no pod answers, but its service is not.
 _ISTIO_LABELS = ("source_canonical_service", "source_workload"), ("destination_service",)
-_GRPC_FAILURES = "2|4|12|13|14|15"
-_GRPC_FAILURE_NAMES = "UNKNOWN|DEADLINE_EXCEEDED|UNIMPLEMENTED|INTERNAL|UNAVAILABLE|DATA_LOSS"
-_DIRECT_CALLS = '{connection_type!~"messaging_system|database", client!="user"'
+_GRAPH = "traces_service_graph_request"
+# The service graph calls everyone outside the traces "user", and marks that as a virtual node.
+_DIRECT_CALLS = ('connection_type!~"messaging_system|database", client!="user"', 'connection_type="", client="user"')
+_RPC_OUTCOMES = describe_grpc("rpc_response_status_code", "rpc_status_code", "rpc_grpc_status_code")
+_HTTP_STATUS = "http_response_status_code"
 SOURCES = (
     Source(
         "opentelemetry",
         "OpenTelemetry HTTP client",
         _SERVICE_LABELS,
         ("server_address",),
-        # A call without an answer has no status. `error_type` would also count 4xx.
-        *_describe_histogram("http_client_request_duration_seconds", 'http_response_status_code=~"5..|"'),
+        *_describe_histogram("http_client_request_duration_seconds"),
+        outcomes=describe_http(_HTTP_STATUS, "error_type", {_HTTP_STATUS: "|0", "error_type": ".+"}),
         protocol="http",
-        refusal='http_response_status_code=~"429"',
-        timeout='error_type=~"(?i).*(time.?d?.?out|deadline).*"',
     ),
     Source(
         "micrometer",
         "Micrometer",
         ("application", "service_name", "exported_job", "app_kubernetes_io_name", "app", "job"),
         ("client_name", "clientName"),
-        *_describe_histogram("http_client_requests_seconds", 'status=~"5..|IO_ERROR|CLIENT_ERROR"'),
+        *_describe_histogram("http_client_requests_seconds"),
+        outcomes=describe_http("status", "exception", {"status": "IO_ERROR|CLIENT_ERROR"}),
         protocol="http",
-        refusal='status=~"429"',
-        timeout='exception=~".*Timeout.*"',
     ),
     Source(
         "opentelemetry_rpc",
         "OpenTelemetry RPC client",
         _SERVICE_LABELS,
         ("server_address",),
-        *_describe_histogram("rpc_client_call_duration_seconds", f'rpc_response_status_code=~"{_GRPC_FAILURE_NAMES}"'),
+        *_describe_histogram("rpc_client_call_duration_seconds"),
+        outcomes=_RPC_OUTCOMES,
         protocol="grpc",
-        refusal='rpc_response_status_code=~"RESOURCE_EXHAUSTED"',
-        timeout='rpc_response_status_code=~"DEADLINE_EXCEEDED"',
     ),
     Source(
         "opentelemetry_rpc_legacy",
         "OpenTelemetry RPC client (old names)",
         _SERVICE_LABELS,
         ("server_address", "net_peer_name", "rpc_service"),
-        *_describe_histogram("rpc_client_duration_milliseconds", f'rpc_grpc_status_code=~"{_GRPC_FAILURES}"'),
+        *_describe_histogram("rpc_client_duration_milliseconds"),
+        outcomes=_RPC_OUTCOMES,
         protocol="grpc",
-        refusal='rpc_grpc_status_code=~"8"',
-        timeout='rpc_grpc_status_code=~"4"',
         bucket_ms=1,
     ),
     Source(
@@ -270,32 +368,29 @@ SOURCES = (
         "gRPC client",
         _SERVICE_LABELS,
         ("grpc_target",),
-        *_describe_histogram("grpc_client_attempt_duration_seconds", f'grpc_status=~"{_GRPC_FAILURE_NAMES}"'),
+        *_describe_histogram("grpc_client_attempt_duration_seconds"),
+        outcomes=describe_grpc("grpc_status"),
         protocol="grpc",
-        refusal='grpc_status=~"RESOURCE_EXHAUSTED"',
-        timeout='grpc_status=~"DEADLINE_EXCEEDED"',
     ),
-    *_describe_istio("istio", "Istio", 'reporter="source"'),
+    *_describe_istio("istio", "Istio", "source"),
     Source(
         "opentelemetry_legacy",
         "OpenTelemetry HTTP client (old names)",
         _SERVICE_LABELS,
         ("net_peer_name", "http_host"),
-        *_describe_histogram("http_client_duration_milliseconds", 'http_status_code=~"5..|"'),
+        *_describe_histogram("http_client_duration_milliseconds"),
+        # Under the old names, only the missing status shows that a call had no answer.
+        outcomes=describe_http("http_status_code", "error_type", {"http_status_code": "|0", _HTTP_STATUS: ""}),
         protocol="http",
-        refusal='http_status_code=~"429"',
         bucket_ms=1,
     ),
-    *_describe_istio("istio_waypoint", "Istio waypoint", 'reporter="waypoint", source_workload!="unknown"'),
-    *_describe_istio(
-        "istio_destination", "Istio at the provider", 'reporter="destination", source_workload!="unknown"'
-    ),
+    *_describe_istio("istio_waypoint", "Istio waypoint", "waypoint"),
+    *_describe_istio("istio_destination", "Istio at the provider", "destination"),
     Source(
         "istio_tcp",
         "Istio's connections",
         *_ISTIO_LABELS,
         ('istio_tcp_sent_bytes_total{reporter="source"',),
-        (),
         protocol="tcp",
         is_per_instance=False,
     ),
@@ -304,9 +399,17 @@ SOURCES = (
         "OpenTelemetry service graph",
         ("client",),
         ("server",),
-        (f"traces_service_graph_request_total{_DIRECT_CALLS}",),
-        (f"traces_service_graph_request_failed_total{_DIRECT_CALLS}",),
-        (f"traces_service_graph_request_client_seconds_bucket{_DIRECT_CALLS}",),
+        calls=tuple(f"{_GRAPH}_total{{{matchers}" for matchers in _DIRECT_CALLS),
+        latency=tuple(f"{_GRAPH}_client_seconds_bucket{{{matchers}" for matchers in _DIRECT_CALLS),
+        errors=tuple(f"{_GRAPH}_failed_total{{{matchers}" for matchers in _DIRECT_CALLS),
+        left_out=(
+            (f'{_GRAPH}_total{{connection_type="messaging_system"', "These are messages through a broker."),
+            (f'{_GRAPH}_total{{connection_type="database"', "These are queries of a database."),
+            (
+                f'{_GRAPH}_total{{connection_type!~"|messaging_system|database", client="user"',
+                "One side is outside the traces, and the service graph calls any such caller “user”.",
+            ),
+        ),
         is_per_instance=False,
         is_sampled=True,
     ),
@@ -314,7 +417,8 @@ SOURCES = (
 """In the order of preference."""
 BY_NAME = {source.name: source for source in (build_own_source("", "", ""), *SOURCES)}
 _METRICS = {_to_pattern(metric) for source in SOURCES for metric in (*source.calls, *source.errors, *source.latency)}
-DISCOVERY = f'group by (__name__) ({{__name__=~"{"|".join(sorted(_METRICS))}|{TARGET_INFO}", quantile=""}})'
+_ANY_METRIC = "|".join([*sorted(_METRICS), TARGET_INFO])
+DISCOVERY = f'group by (__name__) ({{__name__=~"{_ANY_METRIC}", quantile="", le=~"|[+]Inf"}})'
 """Asks which of the sources' metrics a server has, in any spelling."""
 LABELS = {name: source.label for name, source in BY_NAME.items()}
 """The label of each source, in the order of preference."""

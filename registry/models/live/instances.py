@@ -8,6 +8,8 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Func, Q
 
+from registry.delivery.features import LAST_REPORT
+
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment, System
 
@@ -28,7 +30,7 @@ class Instance(models.Model):
     sdk = models.CharField(max_length=200)
     follows_rollouts = models.BooleanField(default=False, db_default=False)
     features = ArrayField(models.TextField(), default=list, db_default=[])
-    """The features of `registry.delivery.features.SETTINGS` that it obeys."""
+    """The features of `registry.delivery.features.SETTINGS` that it obeys, and `LAST_REPORT` once it has ended."""
     started_at = models.DateTimeField()
     seen_at = models.DateTimeField()
     """Up to ten minutes before its last report."""
@@ -43,6 +45,10 @@ class Instance(models.Model):
 
     def __str__(self) -> str:
         return self.name
+
+
+HAS_ENDED = Q(instance__features__contains=[LAST_REPORT])
+"""For reports: whether their process ended normally."""
 
 
 class InstanceReportQuerySet(models.QuerySet["InstanceReport"]):

@@ -1,11 +1,15 @@
 """Alerts that Alertmanager reported about integrations."""
 
+from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Self
 
 from django.db import models
 from django.db.models import ExpressionWrapper, F, Q
 from django.utils import timezone
+
+from registry.formats.monitoring.alerts import FAILING_CALL_ALERTS
+from registry.telemetry.current import Reading
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
@@ -69,3 +73,9 @@ class Alert(models.Model):
             models.Index(fields=("-started_at", "-id"), name="alert_newest"),
             models.Index(fields=("started_at", "id"), condition=Q(ended_at__isnull=True), name="alert_unresolved"),
         )
+
+    def is_explained_by(self, readings: Iterable[Reading]) -> bool:
+        """Whether it only repeats, with an older figure, that calls of its integration fail."""
+        if self.name not in FAILING_CALL_ALERTS:
+            return False
+        return any(reading.is_failing and self.environment_id in (None, reading.environment_id) for reading in readings)

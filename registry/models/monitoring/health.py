@@ -1,122 +1,168 @@
-"""The current health of integrations, from the last minutes of their history."""
+"""The current readings of integrations: from the reports of SDKs as they arrive, or else from telemetry."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import timedelta
-from itertools import pairwise
-from typing import NamedTuple, Self
+from datetime import UTC, datetime, timedelta
+from typing import Any, Self
 
-from django.contrib.postgres.fields import ArrayField
 from django.db import models
-from django.db.models import Value
+from django.db.models import Q, Value
 from django.utils import timezone
 
+from registry.telemetry import reported
+from registry.telemetry.current import WINDOW_S, Doubt, Reading, add_up
+
+from ..authoring.integrations import REPORTING_WINDOW, Integration
+from ..catalog import Environment
+from ..live.instances import REPORT_EVERY_SECONDS
 from ..sql import Sql
 from .alerts import REPEATED_WITHIN
 
-WINDOW = timedelta(minutes=5)
-CURRENT_WITHIN = timedelta(seconds=90)
-FAILING_PERCENT = 5
-OUTAGE_PERCENT = 10
-_ENVIRONMENTS = "SELECT id FROM registry_environment WHERE CASE {} WHEN '' THEN is_production ELSE slug = {} END"
-_SAMPLES = """ARRAY(
-    SELECT ARRAY[environment_id, floor(extract(epoch FROM sampled_at))::bigint, calls, failed, open_breakers,
-        dead_letters, (source <> '')::integer]
-    FROM registry_healthpoint point
-    WHERE point.integration_id = {} AND environment_id = ANY(ARRAY{}) AND step_seconds = 60 AND starts_at >= {}
-    ORDER BY starts_at)"""
+ALL_ENVIRONMENTS = "*"
+SAMPLED_WITHIN = timedelta(seconds=150)
+_ENVIRONMENTS = """
+    SELECT id FROM registry_environment
+    WHERE CASE {} WHEN '' THEN is_production WHEN '*' THEN true ELSE slug = {} END"""
+_OWN_ROWS = "integration_id = asked.integration AND environment_id = ANY(asked.environments)"
+_HEALTH = f"""
+    SELECT jsonb_build_object(
+        'starts_s', extract(epoch FROM asked.starts_at),
+        'observed', ARRAY(
+            SELECT jsonb_build_array(environment_id, contract, extract(epoch FROM read_at), reading)
+            FROM registry_observedreading WHERE {_OWN_ROWS}),
+        'minutes', ARRAY(
+            SELECT jsonb_build_array(
+                environment_id, contract, extract(epoch FROM minute), calls, failures, rejected, timeouts, retries)
+            FROM registry_trafficminute WHERE {_OWN_ROWS} AND minute >= asked.starts_at ORDER BY minute DESC),
+        'reports', ARRAY(
+            SELECT jsonb_build_array(
+                environment_id, breaker.key, extract(epoch FROM max(reported_at)),
+                count(*) FILTER (WHERE reported_at >= asked.reported_since),
+                count(*) FILTER (WHERE reported_at >= asked.reported_since
+                    AND breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')),
+                min(coalesce(breaker.value ->> 'opened_at', breaker.value ->> 'since'))
+                    FILTER (WHERE breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')))
+            FROM registry_instancereport LEFT JOIN LATERAL jsonb_each(breakers) breaker ON true
+            WHERE {_OWN_ROWS} AND reported_at >= least(asked.starts_at, asked.reported_since)
+            GROUP BY environment_id, breaker.key),
+        'dead_letters', ARRAY(
+            SELECT DISTINCT ON (environment_id) dead_letters FROM registry_healthpoint
+            WHERE {_OWN_ROWS} AND step_seconds = 60 AND starts_at >= asked.sampled_since AND dead_letters IS NOT NULL
+            ORDER BY environment_id, starts_at DESC))
+    FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz, {{}}::timestamptz)
+        AS asked (integration, environments, starts_at, reported_since, sampled_since)"""  # noqa: S608
 _FIRING_ALERTS = """
     SELECT count(*) FROM registry_alert alert
     WHERE alert.integration_id = {} AND ended_at IS NULL AND seen_at >= {}
         AND (environment_id IS NULL OR environment_id IN {})"""
+Place = tuple[int, str]
+"""The ID of an environment, and the name of a contract."""
 
 
-class Sample(NamedTuple):
-    """The last sample of one minute. `calls` and `failed` are running totals."""
+class ObservedReading(models.Model):
+    """What telemetry last showed about a contract in force."""
 
-    environment_id: int
-    timestamp: int
-    calls: int | None
-    failed: int | None
-    open_breakers: int | None
-    dead_letters: int | None
-    is_from_telemetry: bool
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_index=False)
+    contract = models.CharField(max_length=100)
+    read_at = models.DateTimeField()
+    reading = models.JSONField()
+    """Fields of a `registry.telemetry.current.Reading`."""
+    concern = models.CharField(max_length=10, blank=True)
+    """failing, unknown, or empty if *Problems* needn't look at it."""
 
-    def continues(self, earlier: Self) -> bool:
-        """Whether the totals can be subtracted. SDKs and telemetry each have their own."""
-        return self.is_from_telemetry == earlier.is_from_telemetry and (self.calls or 0) >= (earlier.calls or 0)
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("integration", "environment", "contract"), name="observed_reading_once"),
+        )
+        indexes = (models.Index(fields=("concern",), condition=~Q(concern=""), name="observed_reading_of_concern"),)
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class Health:
-    """What is known about the last minutes."""
-
-    has_traffic: bool = False
-    """Whether calls are counted. That takes two samples."""
-    calls_per_minute: float = 0
-    failures_per_minute: float = 0
-    fails_now: bool = False
-    """Whether calls still failed in the newest minute, or nothing says that they work again."""
-    open_breakers: int = 0
+    readings: list[Reading]
+    """One for each contract and environment about which anything is known, the worst first."""
     dead_letters: int = 0
 
     @classmethod
-    def add_up(cls, rows: Iterable[Sequence[int | None]]) -> Self:
-        """Add up samples, which come in the order of time. Environments without a current one are left out."""
-        by_environment = defaultdict(list)
-        for sample in map(Sample._make, rows):
-            by_environment[sample.environment_id].append(sample)
-        stale_before = (timezone.now() - CURRENT_WITHIN).timestamp()
-        health = cls()
-        for samples in by_environment.values():
-            if samples[-1].timestamp >= stale_before:
-                health.add(samples)
-        return health
+    def parse(cls, selected: Mapping[str, Any]) -> Self:
+        """Read the annotation `health` of `select_health`."""
+        readings = _choose_readings(selected)
+        for (environment_id, contract), reading in readings.items():
+            reading.environment_id, reading.contract = environment_id, contract
+        by_name = [readings[place] for place in sorted(readings)]
+        return cls(sorted(by_name, key=lambda reading: reading.rank, reverse=True), sum(selected["dead_letters"]))
 
-    def add(self, samples: Sequence[Sample]) -> None:
-        """Add the samples of one environment."""
-        newest = samples[-1]
-        self.open_breakers += newest.open_breakers or 0
-        self.dead_letters += newest.dead_letters or 0
-        counted = [sample for sample in samples if sample.calls is not None]
-        steps = [(earlier, later) for earlier, later in pairwise(counted) if later.continues(earlier)]
-        minutes = sum(later.timestamp - earlier.timestamp for earlier, later in steps) / 60
-        if not minutes or newest.timestamp - counted[-1].timestamp > CURRENT_WITHIN.total_seconds():
-            return
-        calls = [(later.calls or 0) - (earlier.calls or 0) for earlier, later in steps]
-        failures = [(later.failed or 0) - (earlier.failed or 0) for earlier, later in steps]
-        self.has_traffic = True
-        self.calls_per_minute += sum(calls) / minutes
-        self.failures_per_minute += max(sum(failures), 0) / minutes
-        self.fails_now |= 100 * failures[-1] >= FAILING_PERCENT * calls[-1]
+    @classmethod
+    def load(cls, integration: Integration, environment: Environment) -> Self:
+        selected = Integration.objects.filter(pk=integration.pk).values_list(select_health(environment.slug)["health"])
+        return cls.parse(selected.get()[0])
 
     @property
-    def error_percent(self) -> float:
-        return 100 * self.failures_per_minute / self.calls_per_minute if self.calls_per_minute else 0
+    def total(self) -> Reading | None:
+        distinct = {(reading.environment_id, reading.pair or reading.contract): reading for reading in self.readings}
+        return add_up(list(distinct.values())) if distinct else None
 
     @property
-    def is_outage(self) -> bool:
-        return bool(self.open_breakers) or (self.fails_now and self.error_percent >= OUTAGE_PERCENT)
+    def headline(self) -> Reading | None:
+        """The reading that stands for the integration. Healthy contracts don't water down one that fails."""
+        if self.readings and self.readings[0].is_failing:
+            return self.readings[0]
+        return self.total
 
-    @property
-    def failure(self) -> str:
-        """What fails, or an empty string."""
-        if self.open_breakers:
-            return "Breaker open"
-        return f"{self.error_percent:.0f} % errors" if self.error_percent >= FAILING_PERCENT else ""
+
+def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
+    # The first reports of the window have calls from before it, on average of half their interval.
+    starts_s = selected["starts_s"] - REPORT_EVERY_SECONDS / 2
+    readings = _parse_observed(selected["observed"])
+    reported_s: dict[int, float] = {}
+    for environment_id, _, at_s, *_ in selected["reports"]:
+        reported_s[environment_id] = max(at_s, reported_s.get(environment_id, 0))
+    minutes_by_place = defaultdict(list)
+    for environment_id, contract, *counts in selected["minutes"]:
+        minutes_by_place[environment_id, contract].append(reported.Minute(*counts))
+    for place, minutes in minutes_by_place.items():
+        reading = reported.read_minutes(minutes, starts_s, reported_s.get(place[0], minutes[0].starts_s + 60))
+        attempts = reading.calls + sum(minute.retries for minute in minutes)
+        observed = readings.get(place)
+        # While few instances have an SDK, telemetry knows more.
+        if observed is None or 2 * attempts >= observed.calls or reading.rank[:2] > observed.rank[:2]:
+            readings[place] = reading
+    for environment_id, contract, at_s, count, open_count, opened_at in selected["reports"]:
+        if contract and count:
+            reading = readings.setdefault((environment_id, contract), reported.read_minutes((), starts_s, at_s))
+            reading.breakers, reading.open_breakers = count, open_count
+            if open_count and not (reading.has_many_failures and reading.failing_since_s):
+                reading.failing_since_s = min(datetime.fromisoformat(opened_at).timestamp(), at_s)
+    return readings
+
+
+def _parse_observed(rows: list[Any]) -> dict[Place, Reading]:
+    readings = {}
+    for environment_id, contract, read_s, fields in rows:
+        reading = Reading(**fields)
+        is_counted = reading.calls or reading.doubt != Doubt.SAMPLED
+        if is_counted and read_s < timezone.now().timestamp() - WINDOW_S:
+            reading = reading.drop_counts(Doubt.UNREAD)
+        readings[environment_id, contract] = reading
+    return readings
+
+
+def find_window_start() -> datetime:
+    return datetime.fromtimestamp(reported.find_window_start(timezone.now().timestamp()), UTC)
 
 
 def select_health(environment: str = "") -> dict[str, Sql]:
-    """Return annotations for integrations: the recent `samples`, and the number of `firing_alerts`.
+    """Return annotations for integrations: their `health` for `Health.parse`, and the number of `firing_alerts`.
 
     They cover the environment with this slug, or else all production environments.
     """
     now = timezone.now()
     environments = Sql(_ENVIRONMENTS, Value(environment), Value(environment), output_field=models.IntegerField())
-    samples = ArrayField(ArrayField(models.BigIntegerField(null=True)))
+    times = (find_window_start(), now - REPORTING_WINDOW, now - SAMPLED_WITHIN)
     return {
-        "samples": Sql(_SAMPLES, "pk", environments, now - WINDOW, output_field=samples),
+        "health": Sql(_HEALTH, "pk", environments, *times, output_field=models.JSONField()),
         "firing_alerts": Sql(
             _FIRING_ALERTS, "pk", now - REPEATED_WITHIN, environments, output_field=models.IntegerField()
         ),

@@ -34,6 +34,8 @@ class HealthPoint(models.Model):
     """These three are the highest values among the interval's samples."""
     source = models.CharField(max_length=200, blank=True, db_default="")
     """The telemetry that the calls were read from. Empty for the reports of SDKs."""
+    is_uncertain = models.BooleanField(default=False, db_default=False)
+    """Whether calls may have failed that `failed` doesn't have."""
 
     class Meta:
         constraints = (

@@ -12,6 +12,8 @@ from .telemetry import MAX_NAME_LENGTH
 
 DETOUR = "detour"
 """The kind of entry for a contract whose calls may run where no source counts them."""
+SYMPTOMS = ("errors", "cut_off", "latency", "timeout")
+"""The kinds of difference that an outage causes. They aren't listed beside it."""
 
 
 class Measurement(models.Model):

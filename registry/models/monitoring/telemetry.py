@@ -39,7 +39,7 @@ class TelemetryServer(models.Model):
     problem = models.CharField(max_length=500, blank=True)
     """Why the last reading failed."""
     sources = models.JSONField(default=list)
-    """What the last reading had of each source: {"name", "label", "pairs", "problem", "remarks"}."""
+    """What the last reading had of each source: {"name", "label", "pairs", "problem", "remarks", "left_out"}."""
     metrics = models.JSONField(default=list, db_default=[])
     """The names under which the server has the sources' metrics."""
     past = models.JSONField(default=dict, db_default={})
@@ -81,6 +81,8 @@ class ObservedPair(models.Model):
     quiet_since = models.DateTimeField()
     """When there last were calls, or values that don't rule calls out."""
     called_at = models.DateTimeField(null=True)
+    state = models.JSONField(default=list, db_default=[])
+    """A `registry.telemetry.pair_states.PairState`."""
 
     class Meta:
         constraints = (
@@ -101,6 +103,18 @@ class ObservedDay(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("pair", "day"), name="observed_day_once"),)
         indexes = (models.Index(fields=("day",), name="observed_day_by_age"),)
+
+
+class LeftOutCalls(models.Model):
+    """Current calls that a telemetry server has, and that count for no pair of systems."""
+
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_index=False)
+    source = models.CharField(max_length=100)
+    client_name = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
+    server_name = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
+    reason = models.CharField(max_length=300)
+    calls_per_minute = models.FloatField()
+    """0 if the source has no number of calls."""
 
 
 class ObservedTopic(models.Model):

@@ -26,7 +26,7 @@ from registry.models import (
     ScheduledRelease,
     TrafficMinute,
 )
-from registry.models.live.instances import SILENT_AFTER
+from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
 
 MINUTES = 60
 IntegrationEnvironmentKey = tuple[int, int]
@@ -82,6 +82,10 @@ class InstanceStatus:
     """The served settings that its client doesn't know."""
 
     @property
+    def has_ended(self) -> bool:
+        return features.LAST_REPORT in self.report.instance.features and self.state in ("behind", "silent")
+
+    @property
     def caller_timeouts(self) -> list[tuple[str, int]]:
         """The contracts whose attempts it ends too early, each with its own timeout in milliseconds."""
         if self.state == "silent":
@@ -109,6 +113,8 @@ class Breaker:
     since: str
     caller_timeout_ms: int | None = None
     """The shortest timeout of a service that ends its attempts too early for the breaker to count them."""
+    opened_at: str = ""
+    """Like `since`, but a failed trial doesn't start it anew."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,14 +151,16 @@ def count_uptake(releases: Iterable[Release]) -> dict[IntegrationEnvironmentKey,
     )
     columns = ("integration_id", "environment_id", "release_number", "content_hash", "refused_number", "is_silent")
     counts_by_key: dict[IntegrationEnvironmentKey, Counter[State]] = {}
-    for *ids, number, content_hash, refused_number, is_silent, count in (
-        reports.annotate(is_silent=Q(reported_at__lt=silent_before))
-        .values_list(*columns)
+    for *ids, number, content_hash, refused_number, is_silent, has_ended, count in (
+        reports.annotate(is_silent=Q(reported_at__lt=silent_before), has_ended=HAS_ENDED)
+        .values_list(*columns, "has_ended")
         .annotate(count=Count("id"))
         .order_by()
     ):
         key = (ids[0], ids[1])
         state = uptake.classify(served_by_key.get(key), LastReport(number, content_hash, refused_number, is_silent))
+        if has_ended and state in ("behind", "silent"):
+            continue
         counts_by_key.setdefault(key, Counter())[state] += count
     return {key: Uptake(counts) for key, counts in counts_by_key.items()}
 
@@ -192,7 +200,10 @@ def list_instance_statuses(
     )
     has_other_version = ~Q(content_hash__in=["", release.content_hash] if release else [""])
     urgency = Case(
-        When(is_current & has_other_version, then=Value(1)), When(is_current, then=Value(2)), default=Value(0)
+        When(HAS_ENDED, then=Value(3)),
+        When(is_current & has_other_version, then=Value(1)),
+        When(is_current, then=Value(2)),
+        default=Value(0),
     )
     rows = list(reports.select_related("instance__system").order_by(urgency, "instance__name", "id")[:limit])
     numbers = _list_newer_releases(integration, environment, rows)
@@ -251,7 +262,8 @@ def _list_newer_releases(
 
 _BREAKERS = """
     SELECT breaker.key, breaker.value ->> 'state', count(*), min(breaker.value ->> 'since'),
-        min((breaker.value ->> 'caller_timeout_ms')::bigint)
+        min((breaker.value ->> 'caller_timeout_ms')::bigint),
+        min(coalesce(breaker.value ->> 'opened_at', breaker.value ->> 'since'))
     FROM registry_instancereport report, jsonb_each(report.breakers) breaker
     WHERE report.integration_id = %s AND report.environment_id = %s AND report.reported_at >= %s
     GROUP BY 1, 2 ORDER BY 1, 3 DESC, 2

@@ -14,7 +14,6 @@ from registry.models import (
     DeadLetterSource,
     Environment,
     GroupHour,
-    HealthPoint,
     InstanceReport,
     Integration,
     Measurement,
@@ -25,19 +24,18 @@ from registry.models import (
     ScenarioResult,
     SyntheticCheck,
 )
+from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, releases
+from registry.services.monitoring import pact_broker
 from registry.support.errors import Conflict
+from registry.telemetry.current import SDK, Reading
 
 State = Literal["passed", "failed", "not_checked"]
 HOUR = timedelta(hours=1)
 MAX_NAMED = 5
-RECENT = timedelta(minutes=10)
-MIN_FAILURES = 5
 DEFAULT_ERROR_PERCENT = 5
-
-_NOT_CLOSED = {"open", "half_open", "forced_open"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,11 +72,12 @@ def check_release(integration: Integration, revision: Revision, environment: Env
             ),
             _check_instances(integration, revision, source),
         ]
+    health = Health.load(integration, environment)
     return [
         *checks,
-        _check_tests(revision),
-        _check_circuit_breakers(integration, environment),
-        *_check_observed_errors(integration, revision, environment),
+        _check_tests(integration, revision),
+        _check_circuit_breakers(health, environment),
+        *_check_observed_errors(health, revision, environment),
         _check_alerts(integration, environment),
         _check_synthetic_checks(integration, environment),
         _check_dead_letters(integration, environment),
@@ -124,7 +123,7 @@ def _check_instances(integration: Integration, revision: Revision, source: Envir
     return Check("instances", "passed", text)
 
 
-def _check_tests(revision: Revision) -> Check:
+def _check_tests(integration: Integration, revision: Revision) -> Check:
     """Check the results of the version's scenarios and Pact files that CI reported."""
     results = ScenarioResult.objects.of_version(Version(revision.version, revision))
     outcomes = dict(results.values_list("scenario", "outcome"))
@@ -132,44 +131,53 @@ def _check_tests(revision: Revision) -> Check:
     if failed_titles:
         text = f"Failed tests of {revision.version}: {', '.join(failed_titles[:MAX_NAMED])}."
         return Check("tests", "failed", text, "Fix the service, or change the design record.")
+    if doubt := pact_broker.explain_doubt(integration, revision, outcomes):
+        return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
         return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")
     return Check("tests", "passed", f"All reported tests of {revision.version} passed.")
 
 
-def _check_circuit_breakers(integration: Integration, environment: Environment) -> Check:
-    by_contract = board.load_breakers(integration, environment)
-    if not by_contract:
+def _check_circuit_breakers(health: Health, environment: Environment) -> Check:
+    if not any(reading.breakers for reading in health.readings):
         text = f"No instance in {environment.name} reports its circuit breakers."
         return Check("circuit_breakers", "not_checked", text)
-    open_contracts = [
-        contract for contract, breakers in by_contract.items() if {breaker.state for breaker in breakers} & _NOT_CLOSED
-    ]
+    open_contracts = sorted(reading.contract for reading in health.readings if reading.open_breakers)
     if open_contracts:
         text = f"Open circuit breakers in {environment.name}: {', '.join(open_contracts)}."
         return Check("circuit_breakers", "failed", text, "Wait until the provider responds again.")
     return Check("circuit_breakers", "passed", f"All circuit breakers in {environment.name} are closed.")
 
 
-def _check_observed_errors(integration: Integration, revision: Revision, environment: Environment) -> list[Check]:
-    """Check the error rate that SDKs or telemetry have. There is no such check if telemetry never had the calls."""
-    if not Measurement.objects.filter(integration=integration, environment=environment).exists():
+def _check_observed_errors(health: Health, revision: Revision, environment: Environment) -> list[Check]:
+    """Check the current readings. There is no such check if no SDK counts calls and telemetry never had them."""
+    readings = [reading for reading in health.readings if reading.calls or reading.source != SDK]
+    if not readings:
         return []
-    now = timezone.now()
-    points = HealthPoint.objects.filter(integration=integration, environment=environment, step_seconds=60)
-    totals = list(points.filter(starts_at__gte=now - RECENT).exclude(calls=None).order_by("starts_at"))
-    # SDKs replace telemetry while they report, and each has its own totals.
-    totals = [point for point in totals if bool(point.source) == bool(totals[-1].source)]
-    calls = (totals[-1].calls or 0) - (totals[0].calls or 0) if totals else 0
-    if calls <= 0 or totals[-1].sampled_at < now - RECENT / 2:
-        text = f"No calls in {environment.name} were counted lately. Sampled traces don't count."
+    stated_percent = revision.record.sla.error_rate_percent
+    allowed_percent = DEFAULT_ERROR_PERCENT if stated_percent is None else float(stated_percent)
+    for reading in readings:
+        if reading.has_enough_failures and 100 * reading.share > allowed_percent:
+            fix = f"Wait until at most {allowed_percent:g} % fail."
+            return [Check("observed_errors", "failed", _describe_reading(reading, environment), fix)]
+    if doubted := [reading for reading in readings if reading.doubt]:
+        suspicious = [reading for reading in doubted if reading.may_hide_outage(timezone.now().timestamp())]
+        reading = (suspicious or doubted)[0]
+        text = f"Not known for {reading.contract} in {environment.name}. {reading.reason}"
+        if suspicious:
+            return [Check("observed_errors", "failed", text, "See Problems, and repair the calls or their telemetry.")]
         return [Check("observed_errors", "not_checked", text)]
-    failed = (totals[-1].failed or 0) - (totals[0].failed or 0)
-    allowed_percent = float(revision.record.sla.error_rate_percent or DEFAULT_ERROR_PERCENT)
-    text = f"{totals[-1].source or 'SDK reports'}: {failed:,} of {calls:,} calls in {environment.name} failed lately."
-    if failed >= MIN_FAILURES and 100 * failed > allowed_percent * calls:
-        return [Check("observed_errors", "failed", text, f"Wait until at most {allowed_percent:g} % fail.")]
+    headline = health.headline
+    if headline is None or not headline.calls:
+        return [Check("observed_errors", "not_checked", f"No calls in {environment.name} were counted lately.")]
+    text = _describe_reading(headline, environment)
+    if any(100 * reading.share > allowed_percent for reading in readings):
+        return [Check("observed_errors", "not_checked", f"{text} These are too few to judge.")]
     return [Check("observed_errors", "passed", text)]
+
+
+def _describe_reading(reading: Reading, environment: Environment) -> str:
+    return f"{reading.source}: {reading.sentence} in {environment.name} {reading.period}."
 
 
 def _check_observed_use(integration: Integration) -> list[Check]:

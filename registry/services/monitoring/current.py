@@ -18,10 +18,9 @@ class EnvironmentHealth:
 
     environment: Environment
     calls: int | None
-    """Calls in the last hour, without rejected ones."""
+    """Calls in the last hour, with rejected ones."""
     failed: int | None
     """Calls that failed or were rejected."""
-    rejected: int | None
     open_breakers: int | None
     """Instances with an open or half-open circuit breaker."""
     consumer_lag: int | None
@@ -29,20 +28,12 @@ class EnvironmentHealth:
     dead_letters: int | None
     """Dead letters that wait for a person, when last counted."""
 
-    @property
-    def error_percent(self) -> float | None:
-        """The share of calls that failed or were rejected, as in the rules for Prometheus."""
-        if self.calls is None or self.failed is None or self.rejected is None or not self.calls + self.rejected:
-            return None
-        return round(100 * self.failed / (self.calls + self.rejected), 2)
-
 
 _CURRENT = f"""
     SELECT environment.id, traffic.*, breakers.*, lags.*, letters.*
     FROM registry_environment environment
     CROSS JOIN LATERAL (
-        SELECT sum(calls)::bigint AS calls, sum(failures + rejected)::bigint AS failed,
-            sum(rejected)::bigint AS rejected
+        SELECT sum(calls + rejected)::bigint AS calls, sum(failures + rejected)::bigint AS failed
         FROM registry_trafficminute
         WHERE integration_id = %(integration)s AND environment_id = environment.id AND minute >= %(since)s
     ) traffic
@@ -82,9 +73,9 @@ def load_by_environment(integration: Integration) -> list[EnvironmentHealth]:
     values_by_id = {key: values for key, *values in rows}
 
     def build_health(environment: Environment) -> EnvironmentHealth:
-        values = values_by_id.get(environment.pk, [None] * 7)
-        calls, failed, rejected, open_count, breaker_count, lag, letters = values
+        values = values_by_id.get(environment.pk, [None] * 6)
+        calls, failed, open_count, breaker_count, lag, letters = values
         open_breakers = open_count if breaker_count else None
-        return EnvironmentHealth(environment, calls, failed, rejected, open_breakers, lag, letters)
+        return EnvironmentHealth(environment, calls, failed, open_breakers, lag, letters)
 
     return [build_health(environment) for environment in Environment.objects.all()]

@@ -6,15 +6,16 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 from django.db import connection
-from django.db.models import Count, QuerySet
+from django.db.models import Count, F, QuerySet, Sum
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
-from registry.models import Environment, HealthPoint, Integration
+from registry.models import Environment, HealthPoint, Integration, TrafficMinute
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.service_levels import WINDOW, Performance, estimate_percentile
 from registry.services.monitoring.waiting_letters import WAITING
+from registry.telemetry.current import SDK
 
 MEASURES = (
     "calls",
@@ -27,7 +28,6 @@ MEASURES = (
     "dead_letters",
 )
 Values = dict[str, float | None]
-SDK = "SDK reports"
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +137,40 @@ def load(integration: Integration, environment: Environment, period: Period, all
         start: _compute_values(points_by_start.get(start), points_by_start.get(start - step), allowed_share)
         for start in starts
     }
+    counted = sorted((point for point in points if point.calls is not None), key=lambda point: point.starts_at)
+    if counted and counted[0].starts_at in values_by_time and _is_first(counted[0]):
+        first = counted[0]
+        zero = HealthPoint(sampled_at=first.sampled_at - step, calls=0, source=first.source)
+        zero.latency = [0] * len(first.latency or ())
+        values_by_time[first.starts_at] |= compute_traffic(first, zero)
+    if period.step_seconds == 60:
+        _fill_gaps_from_reports(values_by_time, integration, environment)
     return History(values_by_time, sorted({point.source or SDK for point in points if point.calls is not None}))
+
+
+def _is_first(point: HealthPoint) -> bool:
+    """Whether its totals began at zero in its interval. Older points of short intervals may have been deleted."""
+    points = HealthPoint.objects.filter(integration=point.integration_id, environment=point.environment_id)
+    return point.calls == point.month_calls and not points.filter(sampled_at__lt=point.starts_at, calls__gt=0).exists()
+
+
+def _fill_gaps_from_reports(
+    values_by_time: dict[datetime, Values], integration: Integration, environment: Environment
+) -> None:
+    """After a pause, as between the runs of a script, there is no earlier sample to subtract."""
+    gaps = [start for start, values in values_by_time.items() if values["calls"] is None]
+    last_start = max(values_by_time)
+    if last_start - timedelta(minutes=1) not in gaps and last_start in gaps:
+        gaps.remove(last_start)  # Its sample is still to come.
+    minutes = TrafficMinute.objects.filter(integration=integration, environment=environment, minute__in=gaps)
+    sums = {"attempted": Sum(F("calls") + F("rejected")), "failed": Sum(F("failures") + F("rejected"))}
+    for minute, calls, failed in minutes.values_list("minute").annotate(**sums):
+        values_by_time[minute] |= {"calls": float(calls), "error_percent": _compute_percent(failed, calls)}
+
+
+def _compute_percent(failed: int, calls: int) -> float | None:
+    """The totals of telemetry are rounded, so that failures can be one ahead."""
+    return round(100 * min(failed, calls) / calls, 2) if calls else None
 
 
 def list_measured(integration: Integration, environment: Environment, period: Period) -> set[str]:
@@ -160,7 +193,7 @@ def _compute_values(point: HealthPoint | None, previous: HealthPoint | None, all
         return values
     month = Performance(point.month_calls or 0, point.month_failed or 0, None, None)
     values |= {
-        "budget_percent": month.compute_budget_left(allowed_share),
+        "budget_percent": None if point.is_uncertain else month.compute_budget_left(allowed_share),
         "open_breakers": point.open_breakers,
         "consumer_lag": point.consumer_lag,
         "dead_letters": point.dead_letters,
@@ -178,7 +211,7 @@ def compute_traffic(point: HealthPoint, previous: HealthPoint) -> Values:
     buckets = _subtract_buckets(point.latency or (), previous.latency or ())
     return {
         "calls": round(calls / minutes, 1),
-        "error_percent": round(100 * failed / calls, 2) if calls else None,
+        "error_percent": None if point.is_uncertain else _compute_percent(failed, calls),
         "p50_ms": estimate_percentile(buckets, 50),
         "p99_ms": estimate_percentile(buckets, 99),
     }

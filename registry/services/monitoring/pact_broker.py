@@ -3,6 +3,7 @@
 import base64
 import json
 import logging
+from collections.abc import Container
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -12,8 +13,8 @@ from django.conf import settings
 from django.core.cache import cache
 from redis.exceptions import RedisError
 
-from registry.formats.exporters.pact import PactFile, build_pacts
-from registry.models import Integration, System, to_version
+from registry.formats.exporters.pact import PactFile, build_pacts, list_titles
+from registry.models import Integration, Revision, System, to_version
 from registry.outgoing import outgoing_http
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
@@ -63,6 +64,17 @@ def find_problem(integration: Integration) -> str:
         return ""
 
 
+def explain_doubt(integration: Integration, revision: Revision, reported_titles: Container[str]) -> str:
+    """Return why the pacts of a version that names a broker can't be called verified, or ""."""
+    if not revision.record.testing.pact.broker_url:
+        return ""
+    if unverified := [title for title in list_titles(revision.record) if title not in reported_titles]:
+        return f"Not verified: {', '.join(unverified)}."
+    if revision.pk == integration.in_force_id and (problem := find_problem(integration)):
+        return f"The Pact broker has no current result. {problem}"
+    return ""
+
+
 def _build_problem_key(integration: Integration) -> str:
     return f"pact-broker:problem:{integration.in_force_id}"
 
@@ -87,6 +99,9 @@ def read(integration: Integration) -> int:
         provider = System.objects.filter(slug=file.systems[1]).first()
         if report and provider and (last_result is None or last_result.outcome != report.outcome):
             scenario_results.report(integration, version, [report], by=provider)
+            changed_count += 1
+        elif report is None and provider and last_result and last_result.outcome == "passed":
+            scenario_results.withdraw(integration, version, file.title, by=provider)
             changed_count += 1
     if problems:
         raise PactBrokerError(" ".join(problems))

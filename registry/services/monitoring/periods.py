@@ -9,8 +9,9 @@ from django.utils import timezone
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import HealthPoint, Integration, Release
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
-from registry.services.monitoring.health_history import SDK, compute_traffic
+from registry.services.monitoring.health_history import compute_traffic
 from registry.services.monitoring.service_levels import Performance
+from registry.telemetry.current import SDK
 from registry.telemetry.wording import format_period
 
 LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: timedelta(days=1)}
@@ -21,6 +22,7 @@ LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: tim
 class Period:
     first: HealthPoint
     last: HealthPoint
+    is_uncertain: bool
 
     @property
     def source(self) -> str:
@@ -35,12 +37,17 @@ class Period:
         return (self.last.calls or 0) - (self.first.calls or 0)
 
     @property
-    def failed_calls(self) -> int:
+    def failed_calls(self) -> int | None:
+        if self.is_uncertain:
+            return None
         return (self.last.failed or 0) - (self.first.failed or 0)
 
     @property
     def traffic(self) -> dict[str, float | None]:
-        return compute_traffic(self.last, self.first)
+        traffic = compute_traffic(self.last, self.first)
+        if self.is_uncertain:
+            traffic["error_percent"] = None
+        return traffic
 
     @property
     def latency_bounds(self) -> dict[str, int | None]:
@@ -55,6 +62,8 @@ class Period:
         p50_ms, p99_ms = (
             None if (ms := self.traffic.get(name)) is None else round(ms) for name in ("p50_ms", "p99_ms")
         )
+        if self.is_uncertain:
+            return Performance(0, 0, p50_ms, p99_ms)
         return Performance(self.last.month_calls or 0, self.last.month_failed or 0, p50_ms, p99_ms)
 
 
@@ -93,4 +102,4 @@ def load_around(release: Release) -> tuple[Period | None, Period | None]:
 def _span(points: list[HealthPoint]) -> Period | None:
     """SDKs replace telemetry while they report, and the totals of the two don't continue each other."""
     alike = [point for point in points if bool(point.source) == bool(points[-1].source)]
-    return Period(alike[0], alike[-1]) if len(alike) > 1 else None
+    return Period(alike[0], alike[-1], any(point.is_uncertain for point in alike[1:])) if len(alike) > 1 else None

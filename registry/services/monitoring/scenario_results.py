@@ -74,6 +74,16 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
     events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
 
 
+@transaction.atomic
+def withdraw(integration: Integration, version: Version, title: str, *, by: System) -> None:
+    """Forget the result of a pact that a newer, unverified one has replaced."""
+    permissions.require_result_reporter(by, integration)
+    ScenarioResult.objects.of_version(version).filter(scenario=title).delete()
+    event_data = {"version": version.number, "content_hash": version.content_hash, "results": {}, "unverified": [title]}
+    subject = f"integration/{integration.slug}"
+    events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
+
+
 def list_titles(version: Version) -> list[str]:
     """Return the titles of the version's scenarios, each once, and then those of its Pact files."""
     record = version.record

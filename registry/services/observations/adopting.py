@@ -1,5 +1,6 @@
-"""Turns calls without a design into drafts, which state only what was observed or typed."""
+"""Turns calls without a design into drafts, with what was observed or typed, headroom and an error alert."""
 
+import re
 from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any
@@ -7,9 +8,10 @@ from typing import Any
 from django.db import transaction
 
 from registry.access import permissions
-from registry.design.record import documents
+from registry.design.record import DesignRecord, documents
+from registry.design.record.parties import Party
 from registry.formats.monitoring.telemetry import BY_NAME
-from registry.models import Integration, Measurement, Observation, Person, System
+from registry.models import Integration, Measurement, Membership, Observation, Person, System
 from registry.services.authoring import revisions, starting
 from registry.services.review import submitting
 from registry.support.errors import Conflict
@@ -18,6 +20,7 @@ from registry.telemetry.names import is_nameless
 from registry.telemetry.summary import Summary
 
 NOTE = "Describes calls that already run, as they were observed."
+_ALERT_TARGET = re.compile(r"[\w.+-]+@[\w.-]*\w|(?<![\w/])#[\w-]+")
 LOAD_KNOWN_AFTER_S = 900
 """The first averages of five minutes include time without calls, so they are too low."""
 
@@ -32,6 +35,8 @@ class Answers:
     criticality: str = ""
     protocol: str = ""
     purpose: str = ""
+    alert_target: str = ""
+    """For consumers whose contact is no e-mail address or channel."""
 
 
 def find_selected(keys: Collection[int]) -> tuple[list[Observation], int]:
@@ -85,9 +90,9 @@ def start_design(observation: Observation, answers: Answers, *, by: Person) -> t
         by=by,
     )
     draft = integration.revisions.get()
-    revisions.save(
-        draft, draft.document | _describe_calls(measurement, draft.document["parties"]), by=by, if_match=draft.etag
-    )
+    document = draft.document | _describe_calls(measurement, draft.document["parties"])
+    document["monitoring"] = {"metrics": [_describe_alert(measurement)]}
+    revisions.save(draft, document, by=by, if_match=draft.etag)
     _fill_gaps(integration, answers, by)
     undesigned.update(draft_slug=integration.slug)
     return integration, additions
@@ -112,7 +117,46 @@ def _fill_gaps(integration: Integration, answers: Answers, by: Person) -> None:
     for part, name in gaps:
         if text := getattr(answers, name):
             part.setdefault(name, text)
+    monitoring = draft.record.monitoring
+    if monitoring.metrics and not monitoring.alert_routes and (route := _describe_route(draft.record, answers, by)):
+        document["monitoring"]["alert_routes"] = [route]
     revisions.save(draft, document, by=by, if_match=draft.etag)
+
+
+def _describe_alert(measurement: Measurement) -> dict[str, str]:
+    return {
+        "name": "integration_error_rate",
+        "type": "gauge",
+        "condition": "above",
+        "threshold": str(proposals.propose_alert_percent(Summary.from_json(measurement.summary))),
+        "unit": "%",
+        "severity": "high",
+    }
+
+
+def _describe_route(record: DesignRecord, answers: Answers, by: Person) -> dict[str, str] | None:
+    """Return a route to the consumer's team: to its contact, to what was typed, to a lead, or to the adopter."""
+    consumer = next((party for party in record.parties if party.role == "consumer"), Party())
+    contact = _ALERT_TARGET.search(consumer.contact or "")
+    members = Membership.objects.filter(team__slug=consumer.team or "", person__is_active=True).exclude(
+        person__email=""
+    )
+    target = (
+        (contact and contact[0])
+        or answers.alert_target
+        or members.order_by("-is_lead", "pk").values_list("person__email", flat=True).first()
+        or by.email
+    )
+    if not target:
+        return None
+    channel = "pagerduty"
+    if target.startswith("#"):
+        channel = "slack"
+    elif target.startswith(("https://", "http://")):
+        channel = "webhook"
+    elif "@" in target:
+        channel = "email"
+    return {"condition": "Any alert", "channel": channel, "target": target}
 
 
 def _describe_calls(measurement: Measurement, parties: list[dict[str, str]]) -> dict[str, Any]:
@@ -124,7 +168,6 @@ def _describe_calls(measurement: Measurement, parties: list[dict[str, str]]) -> 
     if BY_NAME[measurement.source].is_sampled or not summary.usual_per_minute:
         return {"contracts": [contract]}
     if summary.active_seconds >= LOAD_KNOWN_AFTER_S:
-        expected = proposals.round_up(summary.usual_per_minute, proposals.MAX_PER_MINUTE)
-        contract["expected_requests_per_minute"] = expected
+        contract["expected_requests_per_minute"] = proposals.propose_load(summary)
     latency_ms = proposals.propose_latency_ms(summary)
     return {"contracts": [contract], **({"sla": {"latency_p99_ms": latency_ms}} if latency_ms else {})}

@@ -10,6 +10,7 @@ from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.models.monitoring.observations import DETOUR
+from registry.services.observations import left_out
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
 from registry.services.observations.naming import Names
@@ -32,6 +33,7 @@ NO_NAME_HINT = "Its provider has no name. For a service graph, set virtual_node_
 
 class CallComparison:
     def __init__(self, server: TelemetryServer, names: Names, designs: Designs, now: datetime) -> None:
+        self.server = server
         self.environment = server.environment
         self.names = names
         self.designs = designs
@@ -48,6 +50,17 @@ class CallComparison:
         current = {(row["consumer"], row["provider"]) for row in rows}
         stored = Measurement.objects.filter(environment=self.environment).values_list("pk", "consumer", "provider")
         Measurement.objects.filter(pk__in=[row[0] for row in stored if row[1:] not in current]).delete()
+
+    def store_left_out(self) -> None:
+        all_traffic = self.traffic_by_pair.values()
+        left_out.replace_all(self.server, ((traffic, self._explain_unlisted(traffic)) for traffic in all_traffic))
+
+    def _explain_unlisted(self, traffic: Traffic) -> str:
+        if self._list_calls_in_force(traffic.consumer, traffic.provider):
+            return ""
+        if traffic.is_ignored(self.names):
+            return "Someone chose to ignore these calls."
+        return left_out.explain_unlisted(traffic)
 
     def _build_measurement(self, traffic: Traffic) -> dict[str, Any] | None:
         contracts = self._list_calls_in_force(traffic.consumer, traffic.provider)
@@ -78,8 +91,8 @@ class CallComparison:
         return [design for design in designs if design.is_in_force and design.protocol in CALL_PROTOCOLS]
 
     def list_entries(self) -> Iterator[Entry]:
-        for pair, traffic in self.traffic_by_pair.items():
-            if traffic.summary.calls and pair[0] != NO_NAME and pair[0] != pair[1]:
+        for traffic in self.traffic_by_pair.values():
+            if traffic.summary.calls and not left_out.explain_unlisted(traffic):
                 yield from self._check_for_design(traffic)
         for pair in self.designs.by_pair:
             contracts = self._list_calls_in_force(*pair)
@@ -164,6 +177,9 @@ class CallComparison:
             contradictions = [difference for difference in contradictions if difference.kind in ("timeout", "latency")]
             reason = "Only sampled traces have its calls, so load and errors aren't compared."
             yield build_entry(State.NOT_OBSERVED, "sampled", title="Load and errors", observed=reason)
+        elif not summary.are_outcomes_known:
+            reason = f"No known label says how {format_percent(summary.unknown / summary.calls)} of the calls ended."
+            yield build_entry(State.NOT_OBSERVED, "errors", title="Errors", observed=reason)
         for difference in contradictions:
             yield build_entry(
                 State.DIFFERENT,
@@ -206,11 +222,10 @@ def _find_protocol(traffic: Traffic) -> str:
 def _describe_quality(traffic: Traffic) -> str:
     summary = traffic.summary
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
-    shares = {"errors": summary.failed, "refused": summary.refused, "hit the timeout": summary.cut_off}
-    facts = [
-        f"{format_percent(count / summary.calls)} {label}"
-        for label, count in shares.items()
-        if count or label == "errors"
-    ]
+    facts = [f"{format_percent(summary.failed / summary.calls)} errors"]
+    if not summary.are_outcomes_known:
+        facts = ["Errors not known (no known label has the outcome)"]
+    counts = {"refused": summary.refused, "without an answer": summary.cut_off + sum(summary.waits.values())}
+    facts += [f"{format_percent(count / summary.calls)} {label}" for label, count in counts.items() if count]
     quality = ", ".join([*facts, format_p99(p99) if p99 else "latency not observed"])
     return f"{quality}. {NO_NAME_HINT}" if traffic.provider == NO_NAME else quality

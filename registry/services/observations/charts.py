@@ -15,19 +15,21 @@ from registry.formats.monitoring.telemetry import LABELS
 from registry.models import InstanceReport, Measurement
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.service_levels import WINDOW
-from registry.telemetry.summary import Summary
+from registry.telemetry.readings import PairReading
+from registry.telemetry.summary import MAX_UNKNOWN_SHARE, Summary
 
 _CONTINUE = """
     INSERT INTO registry_healthpoint AS point (
         integration_id, environment_id, step_seconds, starts_at, sampled_at, source, calls, failed, latency,
-        month_calls, month_failed
+        month_calls, month_failed, is_uncertain
     )
     SELECT growth.integration_id, %(environment)s, step, date_bin(step * interval '1 second', %(now)s, 'epoch'),
         %(now)s, growth.source, total.calls, total.failed, total.latency,
         greatest(total.calls - coalesce(before.calls, last.calls - last.month_calls, 0), 0),
-        greatest(total.failed - coalesce(before.failed, last.failed - last.month_failed, 0), 0)
+        greatest(total.failed - coalesce(before.failed, last.failed - last.month_failed, 0), 0),
+        growth.is_uncertain
     FROM jsonb_to_recordset(%(growths)s::jsonb)
-        AS growth (integration_id bigint, source text, calls bigint, failed bigint, latency bigint[])
+        AS growth (integration_id bigint, source text, calls bigint, failed bigint, latency bigint[], is_uncertain bool)
     LEFT JOIN LATERAL (
         SELECT * FROM registry_healthpoint WHERE integration_id = growth.integration_id
         AND environment_id = %(environment)s AND step_seconds = %(longest)s AND source <> ''
@@ -50,7 +52,8 @@ _CONTINUE = """
     ORDER BY 1, 2, 3
     ON CONFLICT (integration_id, environment_id, step_seconds, starts_at) DO UPDATE SET
         sampled_at = excluded.sampled_at, source = excluded.source, calls = excluded.calls, failed = excluded.failed,
-        latency = excluded.latency, month_calls = excluded.month_calls, month_failed = excluded.month_failed
+        latency = excluded.latency, month_calls = excluded.month_calls, month_failed = excluded.month_failed,
+        is_uncertain = point.is_uncertain OR excluded.is_uncertain
 """
 _NO_COUNTS = (0,) * (len(LATENCY_BUCKETS_MS) + 3)
 
@@ -63,6 +66,7 @@ class Growth:
         self.now = now
         self.counts: dict[int, tuple[int, ...]] = {}
         self.sources: dict[int, set[str]] = defaultdict(set)
+        self.uncertain_ids: set[int] = set()
         self.integrations: dict[tuple[str, str, str], int] = {}
         reports = InstanceReport.objects.filter(integration=OuterRef("integration"), environment=environment_id)
         measurements = Measurement.objects.filter(environment=environment_id, integration__isnull=False)
@@ -72,12 +76,14 @@ class Growth:
                 self.integrations |= {(source, client, server): integration_id for _, client, _, server in selectors}
 
     @contextmanager
-    def track(self, key: tuple[str, str, str], summary: Summary) -> Iterator[None]:
+    def track(self, key: tuple[str, str, str], summary: Summary, pair: PairReading) -> Iterator[None]:
         """Count what is added to a pair's summary. Its totals are rounded, so that fractions of calls add up."""
         integration_id = self.integrations.get(key)
         if integration_id is None:
             yield
             return
+        if pair.shares_nameless_method or pair.step.unknown > MAX_UNKNOWN_SHARE * pair.step.calls:
+            self.uncertain_ids.add(integration_id)
         before = _count(summary)
         yield
         columns = zip(self.counts.get(integration_id, _NO_COUNTS), _count(summary), before, strict=True)
@@ -94,6 +100,7 @@ class Growth:
                 "calls": calls,
                 "failed": failed,
                 "latency": latency,
+                "is_uncertain": key in self.uncertain_ids,
             }
             for key, (calls, failed, *latency) in self.counts.items()
         ]
@@ -105,5 +112,6 @@ class Growth:
 
 def _count(summary: Summary) -> tuple[int, ...]:
     # Rounded as when they are stored, so that the next reading starts from the same numbers.
-    stored = Summary.from_json(summary.to_json())
+    buckets = {limits: round(calls, 3) for limits, calls in summary.buckets.items()}
+    stored = Summary(round(summary.calls, 3), round(summary.failed, 3), buckets)
     return round(stored.calls), round(stored.failed), *stored.count_in_buckets(LATENCY_BUCKETS_MS)

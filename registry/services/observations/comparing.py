@@ -9,8 +9,8 @@ from django.db import connection, transaction
 from django.utils import timezone
 from redis.exceptions import RedisError
 
-from registry.models import TelemetryServer
-from registry.services.observations import entries, reading, topics
+from registry.models import ObservedReading, TelemetryServer
+from registry.services.observations import contract_readings, entries, reading, topics
 from registry.services.observations.calls import CallComparison
 from registry.services.observations.designs import Designs
 from registry.services.observations.naming import Names
@@ -25,6 +25,7 @@ def run() -> None:
     reading.read_all()
     with suppress(RedisError):
         if cache.get(PAUSE_KEY):
+            refresh_readings()
             return
     started_at = time.process_time()
     compare()
@@ -33,12 +34,24 @@ def run() -> None:
 
 
 @transaction.atomic
-def compare(*, at: datetime | None = None) -> None:
-    """Replace the measurements and the lists. Does nothing while another comparison runs."""
+def refresh_readings() -> None:
+    """Keep the current readings up to date while comparisons pause."""
+    if _try_lock():
+        for server in TelemetryServer.objects.all():
+            contract_readings.replace_all(server)
+
+
+def _try_lock() -> bool:
     with connection.cursor() as cursor:
         cursor.execute(LOCK)
-        if not cursor.fetchone()[0]:
-            return
+        return bool(cursor.fetchone()[0])
+
+
+@transaction.atomic
+def compare(*, at: datetime | None = None) -> None:
+    """Replace the measurements and the lists. Does nothing while another comparison runs."""
+    if not _try_lock():
+        return
     now = at or timezone.now()
     new_entries = list(topics.list_entries(now))
     if servers := list(TelemetryServer.objects.select_related("environment")):
@@ -47,5 +60,9 @@ def compare(*, at: datetime | None = None) -> None:
         for server in servers:
             comparison = CallComparison(server, names, designs, now)
             comparison.store_measurements()
+            comparison.store_left_out()
+            contract_readings.replace_all(server)
             new_entries += comparison.list_entries()
+    # A comparison may have been running while a server was disconnected.
+    ObservedReading.objects.exclude(environment__in=[server.environment_id for server in servers]).delete()
     entries.replace_all(new_entries, now)

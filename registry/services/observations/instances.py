@@ -67,7 +67,9 @@ def _add_rates(
     instances: Mapping[tuple[int, str], InstanceCalls],
 ) -> None:
     reading = SourceReading(source.client_labels, source.server_labels)
-    for labels, rate in client.query(source.build_query(measure, WINDOW, *INSTANCE_LABELS)):
+    for labels, rate in client.query(source.build_query(measure, WINDOW, *INSTANCE_LABELS, *source.outcomes.labels)):
+        if source.outcomes.classify(labels)[0] == "unknown":
+            continue
         integration_id = integration_ids.get(reading.find_names(labels), 0)
         keys = ((integration_id, _PORT.sub("", labels.get(label, ""))) for label in INSTANCE_LABELS)
         instance = next((instances[key] for key in keys if key in instances), None)

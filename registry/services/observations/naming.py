@@ -19,10 +19,10 @@ class Names:
         self.suggest_system = cache(matcher.suggest_system)
         self.aliases = {name: slug for name, _, slug, _ in rules if slug}
         self.separate_names = {name for name, *_, is_separate in rules if is_separate}
-        self._ignored = {(name, callee) for name, callee, slug, is_separate in rules if not (slug or is_separate)}
+        self.ignored = {(name, callee) for name, callee, slug, is_separate in rules if not (slug or is_separate)}
 
     def is_ignored(self, consumer: str, provider: str) -> bool:
-        return not self._ignored.isdisjoint({(consumer, ""), (provider, ""), (consumer, provider)})
+        return not self.ignored.isdisjoint({(consumer, ""), (provider, ""), (consumer, provider)})
 
 
 class Resolver:

@@ -10,6 +10,7 @@ from registry.models import TelemetryServer
 from registry.services.observations import comparing, reading
 from registry.services.promql import Client, ServerError
 from registry.services.validation import truncate
+from registry.telemetry.current import WINDOW_S
 
 HOURS_AGO = (*range(174, 24, -6), *range(24, -1, -1))
 """The edges of the steps: six hours each, and single hours for the last day. Silence needs a step more than a week."""
@@ -31,7 +32,7 @@ def _read_step(server: TelemetryServer) -> bool:
     """Return whether the step was stored. A server that fails is asked again with the next run."""
     past, number = server.past, server.past.get("step", 0)
     start_s, end_s = (past["until"] - 3_600 * hours for hours in STEPS[number])
-    step = reading.Reading(datetime.fromtimestamp(end_s, UTC), end_s - start_s)
+    step = reading.Reading(datetime.fromtimestamp(end_s, UTC), end_s - start_s, is_past=True)
     unchanged = TelemetryServer.objects.filter(pk=server.pk, past=past)
     try:
         reading.fetch_sources(Client(server, end_s), server, step)
@@ -44,7 +45,7 @@ def _read_step(server: TelemetryServer) -> bool:
             progress = {"step": number + 1, "percent": 100 * (number + 1) // len(STEPS), "complete_s": complete_s}
             server.past = {"until": past["until"], **progress} if number + 1 < len(STEPS) else {}
             since = locked_server.complete_since
-            if not server.past and complete_s and since and since <= step.at + timedelta(seconds=reading.WINDOW_S + 1):
+            if not server.past and complete_s and since and since <= step.at + timedelta(seconds=WINDOW_S + 1):
                 since = datetime.fromtimestamp(complete_s, UTC)
             unchanged.update(past=server.past, complete_since=since)
     except ServerError as error:

@@ -1,7 +1,4 @@
-"""Reads the rates of all pairs from each server, and adds them to the summaries of the day.
-
-A reading takes at most nine queries for each source that the server has, whatever the number of integrations.
-"""
+"""Counts the calls of all pairs on each server, and adds them to the summaries of the day."""
 
 import re
 from contextlib import nullcontext
@@ -13,26 +10,25 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry.formats.monitoring.telemetry import BY_NAME, DISCOVERY, SOURCES, Measure, Source
+from registry.formats.monitoring.telemetry import BY_NAME, DISCOVERY, SOURCES, Source
 from registry.models import ObservedDay, ObservedPair, TelemetryServer
 from registry.services.monitoring.sources import list_sources
-from registry.services.observations import charts, instances
+from registry.services.observations import charts, fetching, instances
 from registry.services.observations.rows import upsert
 from registry.services.promql import Client, QueryError, ServerError
 from registry.services.validation import truncate
-from registry.telemetry.readings import PairReading, SourceReading
+from registry.telemetry.current import WINDOW_S
+from registry.telemetry.pair_states import PairState, advance
+from registry.telemetry.readings import PairReading
 from registry.telemetry.summary import Summary
 
-WINDOW_S = 300
-"""Rates are averages over this time, which has enough samples for any usual scrape interval."""
+SETTLING_TIME = timedelta(seconds=15)
+"""A sample that arrived after the reading of its time would be missing from the summaries."""
 MAX_GAP_S = 3_600
 """After a pause up to this length, one reading covers the time since the last."""
-MAX_PAIRS = 20_000
-"""For each source, in one reading."""
 MAX_STORED_PAIRS = 100_000
 RETENTION = timedelta(days=8)
 MAX_METRICS = 100
-PARTS: dict[Measure, str] = {"errors": "failed", "refused": "refused", "cut_off": "cut_off"}
 _METRIC_NAME = re.compile("[a-zA-Z_:][a-zA-Z0-9_:]*")
 PairKey = tuple[str, str, str]
 """The source, the client and the server."""
@@ -44,6 +40,7 @@ class Reading:
     seconds: float
     """The time that the rates stand for."""
     has_gap: bool = False
+    is_past: bool = False
     metrics: list[str] = field(default_factory=list)
     pairs: dict[PairKey, PairReading] = field(default_factory=dict)
     sources: list[dict[str, Any]] = field(default_factory=list)
@@ -56,7 +53,9 @@ class Reading:
 
 def read_all() -> None:
     for server in TelemetryServer.objects.order_by(F("read_at").asc(nulls_first=True)):
-        read(server)
+        at = timezone.now() - SETTLING_TIME
+        if server.read_at is None or server.read_at < at:
+            read(server, at=at)
 
 
 def read(server: TelemetryServer, *, at: datetime | None = None) -> None:
@@ -85,7 +84,6 @@ def _fetch(server: TelemetryServer, now: datetime) -> Reading:
 
 def fetch_sources(client: Client, server: TelemetryServer, reading: Reading) -> dict[str, Source]:
     """Fill the reading from the sources that the server has, and return those."""
-    window = f"{max(round(reading.seconds), WINDOW_S)}s"
     try:
         discovered = {labels.get("__name__", "") for labels, _ in client.query(DISCOVERY)}
     except QueryError as error:
@@ -100,11 +98,12 @@ def fetch_sources(client: Client, server: TelemetryServer, reading: Reading) -> 
     for source in sources.values():
         report = {"name": source.name, "label": source.label, "pairs": 0, "problem": "", "remarks": []}
         try:
-            source_reading = _fetch_source(client, source, window)
+            source_reading = fetching.fetch_source(client, source, reading.seconds, is_past=reading.is_past)
+            report["left_out"] = [] if reading.is_past else fetching.fetch_left_out(client, source)
         except QueryError as error:
             reading.sources.append(report | {"problem": truncate(str(error), 500)})
             continue
-        if source_reading.pairs:
+        if source_reading.pairs or report["left_out"]:
             remarks = [truncate(remark, 500) for remark in source_reading.list_remarks()]
             reading.sources.append(report | {"pairs": len(source_reading.pairs), "remarks": remarks})
             reading.pairs |= {(source.name, *names): pair for names, pair in source_reading.pairs.items()}
@@ -118,28 +117,6 @@ def _has_series(client: Client, source: Source) -> bool:
         return bool(client.query(f"count({source.build_rate('calls', f'{WINDOW_S}s')})"))
     except QueryError:
         return False
-
-
-def _fetch_source(client: Client, source: Source, window: str) -> SourceReading:
-    reading = SourceReading(source.client_labels, source.server_labels)
-    reading.add_calls(client.query(source.build_query("calls", window)))
-    if not reading.pairs:
-        return reading
-    if new_series_query := source.build_new_series_query(window):
-        reading.add_new_series(client.query(new_series_query))
-    if len(reading.pairs) > MAX_PAIRS:
-        raise QueryError(f"There are more than {MAX_PAIRS:,} pairs, so none was read. Set a label filter.")
-    for measure, name in PARTS.items():
-        if query := source.build_query(measure, window):
-            reading.add_part(name, client.query(query))
-    if instance_query := source.build_busiest_instance_query(window):
-        reading.add_busiest_instances(client.query(instance_query))
-    if latency_query := source.build_query("latency", window):
-        try:
-            reading.add_latency(client.query(latency_query), source.bucket_ms)
-        except QueryError as error:
-            reading.latency_problem = f"Latency was not read. {error}"
-    return reading
 
 
 def _store(server: TelemetryServer, reading: Reading) -> None:
@@ -173,8 +150,8 @@ def store_summaries(server: TelemetryServer, reading: Reading, chart_growth: cha
             continue
         pair_id = pair_ids[key]
         summary = Summary.from_json(stored[pair_id]) if pair_id in stored else Summary()
-        with chart_growth.track(key, summary) if chart_growth else nullcontext():
-            if pair.calls and reading.seconds:
+        with chart_growth.track(key, summary, pair) if chart_growth else nullcontext():
+            if pair.has_calls and reading.seconds:
                 addition = pair.summarize(reading.seconds)
                 if reading.seconds > WINDOW_S and pair.has_new_series and first_seen_at[key] == reading.at:
                     # Its calls began at some time in the window, so the average is too low.
@@ -188,16 +165,20 @@ def _store_pairs(server: TelemetryServer, reading: Reading) -> tuple[dict[PairKe
     """Return when each pair was first seen, and its ID. The reading may be older than those that are stored."""
     now = reading.at
     key_columns = ("source", "client_name", "server_name")
-    stored = server.pairs.values_list(*key_columns, "first_seen_at", "quiet_since", "called_at", "reported_at")
+    stored = server.pairs.values_list(*key_columns, "first_seen_at", "quiet_since", "called_at", "reported_at", "state")
     times_by_key = {row[:3]: row[3:] for row in stored}
     if len(times_by_key.keys() | reading.pairs.keys()) > MAX_STORED_PAIRS:
         raise ServerError(f"There were more than {MAX_STORED_PAIRS:,} different pairs lately. Set a label filter.")
     rows, first_seen_by_key, starts_at = [], {}, now - timedelta(seconds=max(reading.seconds, WINDOW_S))
     for key, pair in reading.pairs.items():
-        first_seen_at, quiet_since, called_at, reported_at = times_by_key.get(key, (now, starts_at, None, now))
+        first_seen_at, quiet_since, called_at, reported_at, state = times_by_key.get(
+            key, (now, starts_at, None, now, ())
+        )
+        if not reading.is_past:
+            state = advance(PairState(*state), pair, now.timestamp(), reading.seconds)
         # A pair that never had calls is quiet since before it was first seen.
         was_active = quiet_since >= first_seen_at
-        if pair.calls or pair.is_unusable or pair.has_new_series:
+        if pair.has_calls or pair.is_unusable or pair.has_new_series:
             quiet_since = max(now, quiet_since) if was_active else now
         elif not was_active:
             quiet_since = min(quiet_since, starts_at)
@@ -211,7 +192,8 @@ def _store_pairs(server: TelemetryServer, reading: Reading) -> tuple[dict[PairKe
                 "first_seen_at": first_seen_by_key[key],
                 "reported_at": max(now, reported_at),
                 "quiet_since": quiet_since,
-                "called_at": max(now, called_at or now) if pair.calls and not pair.is_unusable else called_at,
+                "called_at": max(now, called_at or now) if pair.has_calls and not pair.is_unusable else called_at,
+                "state": state,
             }
         )
     upsert(ObservedPair, rows, unique=("server_id", *key_columns))

@@ -3,15 +3,9 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from django.core.serializers.json import DjangoJSONEncoder
 from django.db import connection
 from django.db.models import Model
-
-
-class _Encoder(DjangoJSONEncoder):
-    def default(self, o: Any) -> Any:
-        # Django's own encoder drops microseconds.
-        return o.isoformat()
+from pydantic_core import to_json
 
 
 def upsert(model: type[Model], rows: Sequence[Mapping[str, Any]], *, unique: Sequence[str]) -> None:
@@ -31,4 +25,4 @@ def upsert(model: type[Model], rows: Sequence[Mapping[str, Any]], *, unique: Seq
         WHERE ROW({old_values}) IS DISTINCT FROM ROW({new_values})
     """  # noqa: S608 - the names come from the code
     with connection.cursor() as cursor:
-        cursor.execute(statement, [_Encoder().encode(rows)])
+        cursor.execute(statement, [to_json(rows).decode()])

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
-from registry.models import Environment, Measurement, Person, TelemetryServer
+from registry.models import Environment, LeftOutCalls, Measurement, ObservedReading, Person, TelemetryServer
 from registry.outgoing import outgoing_http
 from registry.services import outbox
 from registry.services.audit import events
@@ -89,7 +89,8 @@ def disconnect(server: TelemetryServer, *, by: Person) -> None:
     """Remove the server with what was read from it. Charts keep their past."""
     permissions.require_telemetry_editor(by)
     server.delete()
-    Measurement.objects.filter(environment=server.environment).delete()
+    for model in (Measurement, ObservedReading, LeftOutCalls):
+        model.objects.filter(environment=server.environment).delete()
     subject = f"environment/{server.environment.slug}"
     events.record("telemetry.disconnected", by=by, subject=subject, data={"url": server.url})
 

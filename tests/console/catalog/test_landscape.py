@@ -14,12 +14,13 @@ from django.utils import timezone
 from console.catalog import landscape_map as maps
 from registry.design.attached_files import compute_digest
 from registry.formats.exporters.landscape import build_layout_request
-from registry.models import Environment, HealthPoint, Integration, Person
+from registry.models import Integration, Person
 from registry.models.landscape import MapFilters
 from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
 from tests.queries import QueryLimit
+from tests.reporting import report_minutes
 
 PAGE = "/landscape/"
 EVENTS = {
@@ -226,25 +227,20 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
 @pytest.mark.parametrize(
     ("newest", "age_seconds", "level", "words"),
     [
-        ({"calls": 1_240, "failed": 10}, 0, "good", "120 a minute"),
-        ({"calls": 1_200, "failed": 16}, 0, "good", "100 a minute"),
-        ({"calls": 1_200, "failed": 110}, 0, "bad", "50 % errors"),
-        ({"calls": 1_200, "failed": 10, "open_breakers": 1}, 0, "bad", "Breaker open"),
-        ({"calls": 1_000, "failed": 10}, 0, "unknown", "no calls"),
-        ({"calls": 1_240, "failed": 10}, 100, "unknown", "no reports"),
+        ((630, 0, "closed"), 0, "good", "120 a minute"),
+        ((525, 15, "closed"), 0, "good", "100 a minute"),
+        ((200, 100, "closed"), 0, "bad", "50 % failed"),
+        ((200, 0, "open"), 0, "bad", "Breaker open"),
+        ((0, 0, "closed"), 0, "unknown", "no calls"),
+        ((600, 0, "closed"), 400, "unknown", "no reports"),
     ],
 )
-def test_line_and_panel_show_the_live_state_in_production(approved, by_ann, newest, age_seconds, level, words):
-    newest_at = timezone.now() - timedelta(seconds=age_seconds)
-    for at, values in ((newest_at - timedelta(minutes=2), {"calls": 1_000, "failed": 10}), (newest_at, newest)):
-        HealthPoint.objects.create(
-            integration=approved,
-            environment=Environment.objects.get(slug="production"),
-            step_seconds=60,
-            starts_at=at,
-            sampled_at=at,
-            **values,
-        )
+def test_line_and_panel_show_the_live_state_in_production(
+    approved, by_ann, monkeypatch, newest, age_seconds, level, words
+):
+    now = timezone.now().replace(second=0, microsecond=0)
+    monkeypatch.setattr(timezone, "now", lambda: now)
+    report_minutes(newest, until=now - timedelta(seconds=age_seconds))
     html = by_ann.get(PAGE).content.decode()
     assert f'is-active is-{level}" data-from="order-service"' in html
     assert f">{words}</text>" in html

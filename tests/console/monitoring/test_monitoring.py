@@ -27,7 +27,7 @@ def test_the_old_address_leads_to_checks_and_files(approved: Integration, client
         assert client.get(url).status_code == 200
 
 
-def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog, ann: Person) -> None:
+def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog, ann: Person) -> None:
     for minutes, calls in ((5, 90), (90, 1_000)):
         TrafficMinute.objects.create(
             integration=approved,
@@ -39,11 +39,11 @@ def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog
             rejected=10,
         )
     rows_by_environment = {row.environment.slug: row for row in current.load_by_environment(approved)}
-    assert (rows_by_environment["staging"].calls, rows_by_environment["staging"].error_percent) == (90, 25)
+    assert (rows_by_environment["staging"].calls, rows_by_environment["staging"].failed) == (100, 25)
     assert isinstance(rows_by_environment["staging"].calls, int), "whole numbers are shown with separators"
-    assert (rows_by_environment["production"].calls, rows_by_environment["production"].error_percent) == (None, None)
+    assert (rows_by_environment["production"].calls, rows_by_environment["production"].failed) == (None, None)
     part = text(browse(ann).get(PAGE))
-    assert "Environment Calls in the last hour Error rate Staging 90 25 % The error budget" in part
+    assert "Environment Calls in the last hour Of these, failed Staging 100 25 The error budget" in part
     assert "Nothing is measured in Local, Production." in part
 
 

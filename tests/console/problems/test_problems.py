@@ -5,39 +5,20 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.models import Environment, InstanceReport, Release, System
-from registry.services.live import instances, overrides
-from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
-from registry.services.monitoring import health_history
+from registry.models import InstanceReport, Release
+from registry.services.live import overrides
+from registry.services.live.instances import Refusal
 from tests import landscape
 from tests.console.browsing import browse, text
+from tests.console.problems.test_alerts import create_alert
 from tests.queries import QueryLimit
-
-SLUG = "orders-to-payments"
-STARTED_AT = timezone.now() - timedelta(hours=1)
-
-
-def send_report(name="a", *, at=None, environment="production", **fields):
-    instances.report(
-        system=System.objects.get(slug="order-service"),
-        environment=Environment.objects.get(slug=environment),
-        instance=name,
-        sdk="x",
-        started_at=STARTED_AT,
-        integrations={SLUG: IntegrationReport(**({"release": 1} | fields))},
-        now=at or timezone.now(),
-    )
+from tests.registry.services.live.test_overrides import approve_next
+from tests.reporting import SLUG, report_minutes, send_report
+from tests.telemetry import SLOW, Calls, observe
 
 
-def take_samples(*minutes, environment="production"):
-    """Take a sample each minute until now. Each has the totals of calls and failures, and the breaker's state."""
-    now = timezone.now()
-    for index, (calls, failures, state) in enumerate(minutes):
-        at = now - timedelta(minutes=len(minutes) - 1 - index)
-        counters, breakers = {"payments-api": Counters(calls, failures)}, {"payments-api": Breaker(state, at)}
-        send_report(at=at, environment=environment, counters=counters, breakers=breakers)
-        health_history.sample(at=at)
-    return now.replace(second=0, microsecond=0)
+def list_cards(person):
+    return browse(person).get("/problems/").context["cards"]
 
 
 def list_rows(person, **query):
@@ -46,32 +27,32 @@ def list_rows(person, **query):
 
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     page = text(browse(mallory).get("/problems/"))
-    assert "No problems are known. This only covers what is reported or observed." in page
+    assert "Broken now Nothing that is reported or observed is broken. To tidy up Nothing to tidy up." in page
     assert "Calls are not observed in:" in page
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("last_minute", "expected"),
-    [((300, 0, "open"), "Breaker open"), ((300, 60, "closed"), "30 % errors"), ((300, 22, "closed"), "11 % errors")],
+    [((300, 0, "open"), "Breaker open"), ((300, 60, "closed"), "20 % failed"), ((300, 33, "closed"), "11 % failed")],
 )
 def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, last_minute, expected):
-    this_minute = take_samples((0, 0, "closed"), (100, 0, "closed"), (200, 0, "closed"), last_minute)
+    this_minute = report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 0, "closed"), last_minute)
     browser = browse(oncall)
     assert f"{approved.name} Order Service uses Payment Service {expected}" in text(browser.get("/integrations/"))
-    assert f"{expected} in production" in text(browser.get(f"/integrations/{SLUG}/design/"))
+    assert "Calls to Payment Service fail in Production" in text(browser.get(f"/integrations/{SLUG}/design/"))
     assert f">{expected}</text>" in browser.get("/landscape/").content.decode()
     assert f"{approved.name} {expected}" in text(browser.get("/landscape/", {"selected": "payment-service"}))
-    (row,) = list_rows(mallory)
-    assert (row.title, row.detail, row.moment) == (f"{expected}: {approved.name}", "Production", this_minute)
-    assert row.action_url == f"/integrations/{SLUG}/live/?environment=production"
-    assert browser.get("/").context["tasks"][0] == row
-    assert expected not in text(browse(mallory).get("/"))
+    assert f">{expected}</text>" in browser.get(f"/integrations/{SLUG}/").content.decode()
+    (card,) = list_cards(mallory)
+    assert card.outage.since.replace(second=0, microsecond=0) == this_minute and list_rows(mallory) == []
+    assert browser.get("/").context["tasks"][0].title == card.title
+    assert card.title not in text(browse(mallory).get("/"))
 
 
 @pytest.mark.slow
 def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall):
-    take_samples((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
+    report_minutes((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
     browser, pages = browse(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
     for page in pages:
         assert "Stop retries" in text(browser.get(page))
@@ -82,37 +63,39 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed or were rejected.")]
+    ("failed", "sentence"),
+    [(0, "Calls are held back"), (1, "0.25 % of 400 calls failed"), (200, "50 % of 400 calls failed")],
 )
-def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, share):
-    take_samples((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
-    assert [row.text for row in list_rows(oncall)] == [f"1 breaker open.{share}"]
+def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, sentence):
+    report_minutes((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
+    assert f"Order Service : {sentence}" in text(browse(oncall).get("/problems/"))
 
 
 @pytest.mark.slow
 def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
-    take_samples((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
-    assert list_rows(oncall) == []
+    report_minutes((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
+    assert list_cards(oncall) == list_rows(oncall) == []
     assert f"{approved.name} Order Service uses Payment Service Live" in text(browse(oncall).get("/integrations/"))
 
 
 @pytest.mark.slow
 def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
-    take_samples((0, 0, "closed"), (100, 0, "closed"), (200, 6, "closed"))
-    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [(f"6 % errors: {approved.name}", False)]
-    assert "errors" not in text(browse(oncall).get("/"))
+    report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 12, "closed"))
+    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Some calls to Payment Service fail", False)]
+    assert "Payment Service fail" not in text(browse(oncall).get("/"))
 
 
 def test_an_outage_ends_when_calls_work_again(approved, oncall):
-    take_samples((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
-    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [(f"50 % errors: {approved.name}", False)]
-    assert "errors in production" not in text(browse(oncall).get(f"/integrations/{SLUG}/"))
+    report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
+    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Calls to Payment Service work again", False)]
+    assert "fail in Production" not in text(browse(oncall).get(f"/integrations/{SLUG}/"))
 
 
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
-    take_samples((100, 0, "open"), environment="staging")
-    (row,) = list_rows(oncall)
-    assert (row.detail, row.is_outage, row.at_label) == ("Staging", False, "first seen")
+    report_minutes((100, 0, "open"), environment="staging")
+    (card,) = list_cards(oncall)
+    assert "fail in Staging" in text(browse(oncall).get(card.url))
+    assert card.title not in text(browse(oncall).get(f"/integrations/{SLUG}/")) + text(browse(oncall).get("/"))
     assert "Breaker open" not in text(browse(oncall).get("/integrations/")) + text(browse(oncall).get("/"))
 
 
@@ -120,9 +103,9 @@ def test_the_worst_comes_first(approved, oncall, catalog):
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, catalog.environments["staging"], patch=patch, reason="Drill", minutes=30, by=oncall)
     send_report("gone", at=timezone.now() - timedelta(minutes=10), environment="staging")
-    take_samples((100, 0, "open"))
+    report_minutes((100, 0, "open"))
+    assert len(list_cards(oncall)) == 1
     assert [row.title.removesuffix(approved.name) for row in list_rows(oncall)] == [
-        "Breaker open: ",
         "Override of ",
         "No instance reports: ",
     ]
@@ -155,22 +138,22 @@ def test_an_instance_may_be_behind_for_two_minutes(approved, oncall, catalog, wi
 
 @pytest.mark.slow
 def test_the_number_of_queries_is_constant(approved, oncall):
-    take_samples((100, 0, "open"))
+    report_minutes((100, 0, "open"))
     for number in range(30):
         send_report(f"n{number}", release=None)
     assert InstanceReport.objects.count() == 31
     browser = browse(oncall)
-    with QueryLimit(25):
+    with QueryLimit(30):
         browser.get("/problems/")
 
 
 def test_external_people_only_see_their_own_problems(approved):
-    take_samples((100, 0, "open"))
+    report_minutes((100, 0, "open"))
     send_report("b", release=None)
     erik = landscape.create_person("erik", "Erik Extern", group="on-call")
     erik.is_external = True
     erik.save()
-    assert list_rows(erik) == []
+    assert list_rows(erik) == list_cards(erik) == []
     assert approved.name not in text(browse(erik).get("/"))
 
 
@@ -187,3 +170,50 @@ def test_external_people_only_see_their_own_problems(approved):
 )
 def test_old_addresses_lead_to_the_new_places(mallory, old, new):
     assert browse(mallory).get(old)["Location"] == new
+
+
+@pytest.mark.slow
+def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, oncall):
+    observe(Calls(failure_share=0.4, shares=SLOW))
+    for name in ("IntegrationErrorBudget1h", "IntegrationLatency", "IntegrationConsumerLag"):
+        create_alert(approved, name, hours=0)
+    page = browse(oncall).get("/problems/")
+    assert [row.title for row in page.context["urgent_rows"]] == [f"IntegrationConsumerLag: {approved.name}"]
+    assert page.context["rows"] == []
+    assert "It answers with status 500. Order Service : 40 % of 500 calls failed" in text(page)
+    assert "Call team Payments" in text(page)
+    assert [card.action.label for card in page.context["cards"]] == ["Write to them"], "no SDK would follow an override"
+
+
+@pytest.mark.slow
+def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zoe, oncall, sign):
+    approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
+    report_minutes((35, 35, "closed"), timeouts=35)
+    page = text(browse(oncall).get("/problems/"))
+    assert f"Calls hit the read timeout of 2,000 ms. Just before: {approved.name} 1.1" in page
+    (card,) = list_cards(zoe)
+    assert card.action.label == "Roll back to 1.0" and browse(zoe).get(card.action.url).status_code == 200
+
+
+def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
+    this_minute = report_minutes((9, 0, "open"), (9, 0, "closed"), (9, 0, "open"), (9, 0, "half_open"), (9, 0, "open"))
+    assert list_cards(oncall)[0].outage.since.replace(second=0, microsecond=0) == this_minute - timedelta(minutes=2)
+    assert "Breaker open in 1 for 2" in text(browse(oncall).get(f"/integrations/{SLUG}/live/"))
+
+
+@pytest.mark.parametrize(
+    ("lifetime_s", "features", "is_listed"), [(3_000, ["last-report"], False), (5, [], False), (3_000, [], True)]
+)
+def test_a_script_that_ended_is_no_problem(approved, oncall, lifetime_s, features, is_listed):
+    ended_at = timezone.now() - timedelta(minutes=10)
+    send_report(at=ended_at, started_at=ended_at - timedelta(seconds=lifetime_s), features=features)
+    assert bool(list_rows(oncall)) == is_listed
+    assert ("Silent" in text(browse(oncall).get(f"/integrations/{SLUG}/live/"))) == (not features)
+
+
+def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, oncall):
+    report_minutes((100, 100, "closed"), environment="staging")
+    report_minutes((100, 50, "closed"))
+    assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(browse(oncall).get("/problems/"))
+    of_staging = text(browse(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
+    assert "Also in Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging

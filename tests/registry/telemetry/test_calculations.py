@@ -5,9 +5,10 @@ import math
 import pytest
 
 from registry.design.record import documents
+from registry.formats.monitoring.outcomes import Outcomes
 from registry.telemetry.estimates import list_estimates
 from registry.telemetry.names import Matcher
-from registry.telemetry.readings import PairReading, SourceReading
+from registry.telemetry.readings import PairReading, Rates, SourceReading
 from registry.telemetry.summary import Summary
 from tests import landscape
 
@@ -52,7 +53,7 @@ def test_only_certain_names_are_matched(name, system, suggestion):
 )
 def test_only_a_consistent_histogram_gives_latencies(rates, buckets):
     reading, labels = SourceReading(["client"], ["server"]), {"client": "a", "server": "b"}
-    reading.add_calls([(labels, 4)])
+    reading.add_calls("window", [(labels, 4)], Outcomes().classify)
     reading.add_latency([(labels | {"le": limit}, rate) for limit, rate in rates], 1_000)
     assert reading.pairs["a", "b"].buckets == buckets
 
@@ -62,7 +63,7 @@ def test_estimates_say_what_settings_would_have_done_and_how_coarse_they_are():
     for minute in range(100):
         rate = 20 if minute == 99 else 1
         rates = {limits: rate * share for limits, share in buckets.items()}
-        summary.add(PairReading("", "", calls=rate, busiest_instance=rate, buckets=rates).summarize(60))
+        summary.add(PairReading("", "", Rates(rate), Rates(rate), busiest_instance=rate, buckets=rates).summarize(60))
     [contract] = documents.parse(landscape.build_document()).contracts
     estimates = {
         estimate.label: estimate

@@ -10,6 +10,7 @@ from django.urls import reverse
 
 from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
+from registry.services.live import release_checks
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import landscape
 from tests.console.browsing import browse, text
@@ -53,6 +54,16 @@ def test_only_changes_are_stored(approved: Integration, monkeypatch: pytest.Monk
         stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
         assert pact_broker.read_all() == changed
         assert get_outcome(approved) == stored
+
+
+def test_a_newer_pact_that_is_not_verified_has_not_passed(approved, catalog, monkeypatch):
+    for success, state in ((True, "passed"), (None, "not_checked"), (False, "failed"), (None, "failed")):
+        stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
+        pact_broker.read_all()
+        checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])
+        [check] = [check for check in checks if check.name == "tests"]
+        assert check.state == state
+        assert (check.text == f"Not known. Not verified: {TITLE}.") == (state == "not_checked")
 
 
 def test_the_main_branches_of_both_sides_are_compared(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:

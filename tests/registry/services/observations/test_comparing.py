@@ -8,7 +8,7 @@ import yaml
 from django.utils import timezone
 
 from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
-from registry.models import Comment, HealthPoint, NameRule, Notice, Observation, Release, Revision, System
+from registry.models import Comment, NameRule, Notice, Observation, Release, Revision, System
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
 from registry.services.monitoring import designs, health_history, periods
@@ -17,6 +17,7 @@ from registry.support.errors import Conflict
 from tests import landscape, states
 from tests.registry.formats.monitoring import tools
 from tests.registry.services.live.test_overrides import approve_next
+from tests.reporting import report_minutes
 from tests.telemetry import SLOW, Calls, list_entries, observe
 
 pytestmark = pytest.mark.usefixtures("approved")
@@ -198,7 +199,7 @@ def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("minutes_ago", "expected"), [((2, 1, 0), None), (range(20, -1, -5), 300)])
+@pytest.mark.parametrize(("minutes_ago", "expected"), [((2, 1, 0), None), (range(20, -1, -5), 500)])
 def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ago, expected):
     observe(Calls("payment-service", "bank", 300), minutes_ago=minutes_ago)
     integration, _ = adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann)
@@ -253,13 +254,10 @@ def test_charts_budget_and_release_check_follow_the_telemetry(approved, producti
 @pytest.mark.parametrize(("failed", "state"), [(0, "passed"), (50, "failed")])
 def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved, production, failed, state):
     observe(Calls(), minutes_ago=(9, 8, 7))
-    place = {"integration": approved, "environment": production, "step_seconds": 60}
-    for minutes_ago, calls, failures in ((2, 10, 0), (1, 110, failed), (0, None, None)):
-        at = timezone.now() - timedelta(minutes=minutes_ago)
-        HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, calls=calls, failed=failures)
+    report_minutes((100, failed, "closed"))
     checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
     assert checks["observed_errors"].state == state
-    assert checks["observed_errors"].text == f"SDK reports: {failed} of 100 calls in Production failed lately."
+    assert checks["observed_errors"].text.startswith(f"SDK reports: {failed} % of 100 calls failed in Production from")
 
 
 @pytest.mark.slow

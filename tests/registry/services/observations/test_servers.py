@@ -9,7 +9,7 @@ from django.test.utils import CaptureQueriesContext
 
 from registry.models import Event, ObservedPair, TelemetryServer
 from registry.services import promql
-from registry.services.observations import reading
+from registry.services.observations import fetching, reading
 from registry.support.errors import Invalid
 from server.launching.processes import find_free_port
 from tests import telemetry
@@ -46,7 +46,7 @@ def test_a_bad_server_has_a_clear_state_and_causes_no_finding(approved, monkeypa
     if answer is answer_slowly:
         monkeypatch.setattr(promql, "QUERY_TIMEOUT_S", 0.1)
     monkeypatch.setattr(promql, "MAX_ANSWER_SIZE", 1_000)
-    monkeypatch.setattr(reading, "MAX_PAIRS", 2)
+    monkeypatch.setattr(fetching, "MAX_PAIRS", 2)
     with run_canned_server(answer) as (url, _):
         TelemetryServer.objects.update(url=url)
         run_worker()
@@ -118,11 +118,11 @@ def test_a_reading_that_was_overtaken_is_not_counted_twice():
 @pytest.mark.slow
 def test_the_number_of_queries_does_not_depend_on_the_number_of_pairs():
     counts = []
-    for size in (2, 200):
+    for size in (2, 2, 200):
         with run_canned_server(answer_with(*(Calls(f"client-{number}") for number in range(size)))) as (url, requests):
             telemetry.connect(url)
             with CaptureQueriesContext(connection) as statements:
                 run_worker()
         counts.append((len(requests), len(statements)))
-    assert counts[0] == counts[1]
+    assert counts[1] == counts[2], "the first reading needs one query less"
     assert len(list_entries("undesigned", "consumer")) == 200

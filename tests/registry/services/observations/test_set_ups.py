@@ -279,7 +279,7 @@ def test_a_draft_has_the_observed_protocol_and_nothing_invented(observe, ada):
         ],
         [{"name": "redis", "consumer": "app", "provider": "redis", "protocol": "database"}],
     ]
-    assert documents[0].keys() == {"overview", "parties", "contracts"}
+    assert documents[0].keys() == {"overview", "parties", "contracts", "monitoring"}
     comparing.compare(at=NOW)
     assert list_entries("undesigned", "draft_slug") == ["app-to-redis", "", "app-to-profile"]
 
@@ -292,9 +292,9 @@ def test_an_edge_that_fails_stays_visible_without_an_error_level_until_it_is_acc
     assert browse(ann).post(url, {"days": 7}).status_code == 400
     assert "Accepted until" in text(browse(ann).post(url, {"days": 7, "reason": "Known"}, follow=True))
     comparing.compare(at=NOW)
-    assert "Calls fail" not in text(browse(ann).get("/problems/"))
+    assert "Calls fail" not in text(browse(ann).get("/problems/?source=differences"))
     browse(ann).post(url, {"days": 0})
-    assert "Calls fail" in text(browse(ann).get("/problems/"))
+    assert "Calls fail" in text(browse(ann).get("/problems/?source=differences"))
 
 
 def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, django_assert_max_num_queries):

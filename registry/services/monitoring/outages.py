@@ -1,0 +1,252 @@
+"""Makes one problem of all calls that fail at one provider. Read-only, with a fixed number of queries."""
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from functools import cached_property
+from typing import Any
+
+from django.db.models import Q
+from django.utils import timezone
+
+from registry.models import (
+    Environment,
+    IndexedContract,
+    IndexedParty,
+    Integration,
+    Release,
+    System,
+    TrafficMinute,
+    sql,
+)
+from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
+from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
+from registry.services.live.safeguard import SUSPICION_WINDOW
+from registry.telemetry import reported
+from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading
+
+MAX_INTEGRATIONS = 300
+_SUSPECTS = """
+    SELECT integration_id FROM (
+        SELECT integration_id, environment_id, concern FROM registry_observedreading WHERE concern <> ''
+        UNION ALL
+        SELECT integration_id, environment_id, 'failing' FROM registry_trafficminute WHERE minute >= %(starts_at)s
+        GROUP BY integration_id, environment_id, contract
+        HAVING sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
+        UNION ALL
+        SELECT integration_id, environment_id, 'failing' FROM registry_instancereport
+        WHERE reported_at >= %(reported_since)s AND breakers @? '$.*.state ? (@ like_regex "open")'
+    ) suspect JOIN registry_environment environment ON environment.id = environment_id
+    GROUP BY integration_id ORDER BY min(concern), bool_or(is_production) DESC, integration_id LIMIT %(limit)s
+"""
+
+
+@dataclass
+class Caller:
+    """One contract in one environment."""
+
+    integration: Integration
+    environment: Environment
+    reading: Reading
+    consumer: System
+    provider: System
+    """These two are unsaved if the catalog doesn't have them."""
+    release: Release | None = None
+
+    @cached_property
+    def settings(self) -> dict[str, Any]:
+        if self.release is None:
+            return {}
+        return dict(self.release.settings["contracts"].get(self.reading.contract, {}))
+
+    @property
+    def timeouts_ms(self) -> dict[str, int]:
+        timeouts = {name.removesuffix("_ms"): ms for name, ms in self.settings.get("timeouts", {}).items()}
+        timeouts["attempt"] = self.settings.get("retry", {}).get("attempt_timeout_ms")
+        return {name: timeouts[name] for name in ("read", "attempt", "total", "connect") if timeouts.get(name)}
+
+    @property
+    def is_forced_open(self) -> bool:
+        return bool(self.settings.get("circuit_breaker", {}).get("forced") == "open")
+
+    @property
+    def has_sdk(self) -> bool:
+        return self.reading.source == SDK or self.reading.breakers > 0
+
+
+@dataclass
+class Outage:
+    """A provider whose calls fail in one environment, or did in the last minutes."""
+
+    provider: System
+    environment: Environment
+    callers: list[Caller] = field(default_factory=list)
+    """The worst first."""
+    change: Release | None = None
+    """The last release for the callers or the provider, if the failures began soon after it."""
+    earlier_release: Release | None = None
+    """What a roll-back of that change would return to."""
+    contact: str = ""
+    elsewhere: list[Caller] = field(default_factory=list)
+    """A caller for each other environment in which it is broken too."""
+
+    @property
+    def is_broken(self) -> bool:
+        return self.callers[0].reading.is_broken
+
+    @property
+    def is_over(self) -> bool:
+        return not self.is_broken and all(caller.reading.has_recovered for caller in self.callers)
+
+    @property
+    def since(self) -> datetime:
+        since_s = min(caller.reading.failing_since_s or caller.reading.starts_s for caller in self.callers)
+        return datetime.fromtimestamp(since_s, UTC)
+
+    @property
+    def is_start_known(self) -> bool:
+        """The minutes that SDKs report are only kept for a while."""
+        is_old = self.since < timezone.now() - TRAFFIC_RETENTION + timedelta(minutes=2)
+        return not (is_old and self.callers[0].has_sdk)
+
+    @property
+    def cause(self) -> str:
+        caller = self.callers[0]
+        if caller.is_forced_open and caller.reading.open_breakers:
+            return "An override holds the breaker open."
+        return caller.reading.describe_cause(caller.timeouts_ms)
+
+
+def list_troubled_callers() -> list[Caller]:
+    """Return the contracts whose calls fail, or of which that isn't known, those of critical integrations first."""
+    suspects = sql.select(
+        _SUSPECTS,
+        starts_at=find_window_start(),
+        reported_since=timezone.now() - SILENT_AFTER,
+        failures=MIN_EVIDENCE,
+        share=FAILING_SHARE,
+        limit=MAX_INTEGRATIONS,
+    )
+    if not suspects:
+        return []
+    integrations = Integration.objects.filter(pk__in=[row.integration_id for row in suspects])
+    integrations = integrations.only("slug", "name", "state", "in_force").order_by("-criticality_rank", "name")
+    troubled: list[tuple[Integration, Reading]] = []
+    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):
+        readings = Health.parse(vars(integration)["health"]).readings
+        troubled += [(integration, reading) for reading in readings if reading.is_failing or not reading.is_known]
+    return load_callers(troubled)
+
+
+def load_callers(readings: list[tuple[Integration, Reading]]) -> list[Caller]:
+    if not readings:
+        return []
+    environments = Environment.objects.in_bulk()
+    contracts = IndexedContract.objects.filter(revision__in={integration.in_force_id for integration, _ in readings})
+    sides = {row[:2]: row[2:] for row in contracts.values_list("revision", "name", "consumer_slug", "provider_slug")}
+    systems = System.objects.select_related("team").in_bulk(set().union(*sides.values()), field_name="slug")
+    callers = []
+    for integration, reading in readings:
+        # An instance may still call a contract that the design no longer has.
+        slugs = sides.get((integration.in_force_id or 0, reading.contract), (integration.name, reading.contract))
+        consumer, provider = (systems.get(slug) or System(slug=slug, name=slug) for slug in slugs)
+        callers.append(Caller(integration, environments[reading.environment_id], reading, consumer, provider))
+    return callers
+
+
+def group_by_provider(callers: Iterable[Caller], preferred: Environment | None = None) -> list[Outage]:
+    """Return one outage for each provider: where it lasts, in the preferred environment or closest to production."""
+    failing = [caller for caller in callers if caller.reading.is_failing]
+    if not failing:
+        return []
+    _add_releases(failing)
+    _add_reported_starts([caller for caller in failing if caller.reading.source == SDK])
+    by_place: dict[tuple[str, int], Outage] = {}
+    for caller in failing:
+        place = caller.provider.slug, caller.environment.pk
+        by_place.setdefault(place, Outage(caller.provider, caller.environment)).callers.append(caller)
+    outages = list(by_place.values())
+    for outage in outages:
+        outage.callers.sort(key=lambda caller: (not caller.reading.is_broken, not caller.has_sdk))
+    outages.sort(key=lambda own: (not own.is_broken, own.environment != preferred, own.environment.distance))
+    by_provider: dict[str, Outage] = {}
+    for outage in outages:
+        first = by_provider.setdefault(outage.provider.slug, outage)
+        if first is not outage and outage.is_broken:
+            first.elsewhere.append(outage.callers[0])
+    outages = list(by_provider.values())
+    _add_contacts(outages)
+    _add_changes(outages)
+    return outages
+
+
+def _match_callers(callers: list[Caller]) -> Q:
+    integration_ids = {caller.integration.pk for caller in callers}
+    return Q(integration__in=integration_ids, environment__in={caller.environment.pk for caller in callers})
+
+
+def _add_releases(callers: list[Caller]) -> None:
+    releases = Release.objects.filter(_match_callers(callers)).in_force()
+    by_place = {(release.integration_id, release.environment_id): release for release in releases}
+    for caller in callers:
+        caller.release = by_place.get((caller.integration.pk, caller.environment.pk))
+
+
+def _add_reported_starts(callers: list[Caller]) -> None:
+    rows = TrafficMinute.objects.filter(_match_callers(callers)).order_by("-minute")
+    columns = ("integration", "environment", "contract", "minute", *reported.Minute._fields[1:])
+    minutes_by_place = defaultdict(list)
+    for integration_id, environment_id, contract, minute, *counts in rows.values_list(*columns):
+        minutes_by_place[integration_id, environment_id, contract].append(reported.Minute(minute.timestamp(), *counts))
+    for caller in callers:
+        reading = caller.reading
+        minutes = minutes_by_place[caller.integration.pk, caller.environment.pk, reading.contract]
+        since_s = reported.find_failing_since(minutes) if reading.has_many_failures else 0
+        # Within that minute, the opening of a breaker is the more exact time.
+        if since_s and not 0 < reading.failing_since_s < since_s + 60:
+            reading.failing_since_s = since_s
+
+
+def _add_contacts(outages: list[Outage]) -> None:
+    """The design's contact was agreed for these calls, so it comes before that of the catalog."""
+    parties = IndexedParty.objects.filter(
+        revision__in={outage.callers[0].integration.in_force_id for outage in outages}
+    )
+    contacts = {row[:2]: row[2] for row in parties.values_list("revision", "system_slug", "contact")}
+    for outage in outages:
+        provider = outage.provider
+        designed = contacts.get((outage.callers[0].integration.in_force_id or 0, provider.slug))
+        outage.contact = designed or provider.contact or (provider.team.contact if provider.team else "")
+
+
+def _add_changes(outages: list[Outage]) -> None:
+    providers = {outage.provider.slug for outage in outages}
+    onward = IndexedContract.objects.filter(is_compared=True, consumer_slug__in=providers)
+    integration_ids = defaultdict(set)
+    for provider, integration_id in onward.values_list("consumer_slug", "revision__integration"):
+        integration_ids[provider].add(integration_id)
+    for outage in outages:
+        integration_ids[outage.provider.slug].update(caller.integration.pk for caller in outage.callers)
+    releases = Release.objects.filter(integration__in=set().union(*integration_ids.values()))
+    releases = releases.select_related("revision", "integration").order_by("-number")
+    history = defaultdict(list)
+    for release in releases.defer("body", "revision__document", "integration__search_text"):
+        history[release.integration_id, release.environment_id].append(release)
+    for outage in outages:
+        for integration_id in integration_ids[outage.provider.slug]:
+            _consider_changes(outage, history[integration_id, outage.environment.pk])
+
+
+def _consider_changes(outage: Outage, releases: list[Release]) -> None:
+    """`releases` are those of one integration, the newest first. Its first release changed no settings."""
+    for index, release in enumerate(releases[:-1]):
+        # The start is only known to the minute. An override within that minute is more likely the response.
+        latest = outage.since if release.override_id else outage.since + timedelta(minutes=1)
+        if not outage.since - SUSPICION_WINDOW <= release.released_at <= latest:
+            continue
+        if outage.change is None or outage.change.released_at < release.released_at:
+            outage.change = release
+            is_new_version = index == 0 and releases[1].revision.number < release.revision.number
+            outage.earlier_release = releases[1] if is_new_version else None
+        return

@@ -1,0 +1,228 @@
+"""The one current reading of a contract in an environment, and its words. Every page and check uses it (ADR 41)."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from enum import StrEnum
+
+from registry.design.quantities.plurals import format_count
+
+from .summary import NEAR_TIMEOUT
+from .wording import format_rough
+
+WINDOW_S = 300
+FAILING_SHARE = 0.05
+BROKEN_SHARE = 0.1
+MIN_FAILURES = 5
+MIN_EVIDENCE = 3
+"""So many calls in a row, or so many that were expected and didn't come, are no accident."""
+FEW_CALLS = 50
+"""Fewer calls are counted out instead of given as a percentage."""
+JUST_VANISHED_S = 3_600
+LONG_WAIT_MS = 200
+SDK = "SDK reports"
+
+
+class Doubt(StrEnum):
+    """Why it isn't known how the calls went."""
+
+    LOST = "lost"
+    NAMELESS = "nameless"
+    LABELS = "labels"
+    UNUSABLE = "unusable"
+    VANISHED = "vanished"
+    UNREAD = "unread"
+    SAMPLED = "sampled"
+
+
+_REASONS: dict[str, str] = {
+    Doubt.LOST: "Its calls have stopped, while calls of the same consumer fail without a provider's name.",
+    Doubt.NAMELESS: "Calls of the same consumer failed without a provider's name, and may belong here.",
+    Doubt.LABELS: "The metrics have no known label that says whether the calls succeeded.",
+    Doubt.UNUSABLE: "The metrics have values such as NaN.",
+    Doubt.VANISHED: "The consumer's metrics have vanished.",
+    Doubt.UNREAD: "The telemetry server isn't being read.",
+    Doubt.SAMPLED: "Some or all of its calls only show in sampled traces, or as connections.",
+}
+
+
+def is_failing_share(failed: float, calls: float) -> bool:
+    return failed > 0 and failed >= FAILING_SHARE * calls
+
+
+@dataclass(slots=True)
+class Reading:
+    """The calls of about five minutes. Times are Unix times."""
+
+    starts_s: float = 0
+    ends_s: float = 0
+    calls: int = 0
+    failed: int = 0
+    good_streak: int = 0
+    """The calls since the last minute with many failures."""
+    failing_since_s: float = 0
+    cause: str = ""
+    """How most of the latest failures came about: error, cut_off, unanswered or rejected."""
+    status: str = ""
+    wait_ms: float = 0
+    doubt: str = ""
+    source: str = ""
+    pair: str = ""
+    """The same for contracts whose calls can't be told apart."""
+    contract: str = ""
+    environment_id: int = 0
+    open_breakers: int = 0
+    breakers: int = 0
+
+    @property
+    def starts_at(self) -> datetime:
+        return datetime.fromtimestamp(self.starts_s, UTC)
+
+    @property
+    def ends_at(self) -> datetime:
+        return datetime.fromtimestamp(self.ends_s, UTC)
+
+    @property
+    def share(self) -> float:
+        return self.failed / self.calls if self.calls else 0
+
+    @property
+    def calls_per_minute(self) -> float:
+        return 60 * self.calls / max(self.ends_s - self.starts_s, 60)
+
+    @property
+    def has_enough_failures(self) -> bool:
+        return self.failed >= MIN_FAILURES or (self.failed >= MIN_EVIDENCE and self.failed == self.calls)
+
+    @property
+    def has_recovered(self) -> bool:
+        """Whether so many calls went well that some of them would have failed before."""
+        earlier_calls = self.calls - self.good_streak
+        return earlier_calls <= 0 or self.good_streak * self.failed / earlier_calls >= MIN_EVIDENCE
+
+    @property
+    def has_many_failures(self) -> bool:
+        return self.has_enough_failures and self.share >= FAILING_SHARE
+
+    @property
+    def is_broken(self) -> bool:
+        if self.open_breakers or self.doubt == Doubt.LOST:
+            return True
+        return self.has_enough_failures and self.share >= BROKEN_SHARE and not self.has_recovered
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether it is broken, was a moment ago, or has more failures than usual."""
+        return self.is_broken or self.has_many_failures
+
+    @property
+    def is_known(self) -> bool:
+        """Success has to be shown. Failures that were counted stand, whatever else is in doubt."""
+        return not self.doubt or self.has_many_failures
+
+    @property
+    def may_miss_failures(self) -> bool:
+        return self.doubt in (Doubt.NAMELESS, Doubt.LABELS)
+
+    @property
+    def rank(self) -> tuple[bool, bool, bool, int]:
+        return self.is_broken, self.is_failing, not self.is_known, self.failed
+
+    @property
+    def reason(self) -> str:
+        return _REASONS.get(self.doubt, "")
+
+    @property
+    def figure(self) -> str:
+        if not self.is_known:
+            return "Not known"
+        if not self.calls:
+            return "No calls"
+        prefix = "At least " if self.may_miss_failures else ""
+        if self.calls < FEW_CALLS:
+            return f"{prefix}{self.failed} of {self.calls}"
+        if self.failed == self.calls:
+            return "100 %"
+        return f"{prefix}{format_rough(min(100 * self.share, 99))} %"
+
+    @property
+    def label(self) -> str:
+        """For badges and diagrams."""
+        if self.doubt == Doubt.LOST:
+            return "Not reached"
+        if self.open_breakers and not self.has_many_failures:
+            return "Breaker open"
+        if self.is_known and self.calls:
+            return f"{self.figure} failed"
+        return self.figure
+
+    @property
+    def sentence(self) -> str:
+        if not self.is_known:
+            return "It isn't known how many calls failed"
+        # Calls that an open breaker rejects may not be counted, so 0 % would be untrue.
+        if self.open_breakers and not self.failed:
+            return "Calls are held back"
+        if not self.calls:
+            return "No calls"
+        if self.may_miss_failures:
+            return f"At least {self.failed:,} calls failed"
+        if self.calls < FEW_CALLS:
+            return f"{self.figure} {'call' if self.calls == 1 else 'calls'} failed"
+        return f"{self.figure} of {format_count(self.calls, 'call')} failed"
+
+    @property
+    def period(self) -> str:
+        return f"from {self.starts_at:%H:%M:%S} to {self.ends_at:%H:%M:%S} UTC"
+
+    def may_hide_outage(self, now_s: float) -> bool:
+        """A job's metrics vanish whenever it ends, so that is only suspicious for a while."""
+        if self.doubt == Doubt.VANISHED:
+            return self.ends_s > now_s - JUST_VANISHED_S
+        return self.doubt not in ("", Doubt.SAMPLED)
+
+    def drop_counts(self, doubt: Doubt) -> "Reading":
+        return replace(self, calls=0, failed=0, doubt=doubt)
+
+    def find_timeout(self, timeouts_ms: Mapping[str, int]) -> str:
+        """Return the name of the timeout that the calls hit, or "". Only an SDK is known to obey the design."""
+        if self.cause == "cut_off" and self.source == SDK:
+            names = [name for name in timeouts_ms if name != "connect"]
+        else:
+            names = [name for name, ms in timeouts_ms.items() if NEAR_TIMEOUT <= self.wait_ms / ms <= 1 / NEAR_TIMEOUT]
+        return min(names, key=lambda name: abs(timeouts_ms[name] - self.wait_ms), default="")
+
+    def describe_cause(self, timeouts_ms: Mapping[str, int]) -> str:
+        if not self.is_known:
+            return self.reason
+        if name := self.find_timeout(timeouts_ms):
+            return f"Calls hit the {name} timeout of {timeouts_ms[name]:,} ms."
+        if self.wait_ms >= LONG_WAIT_MS:
+            return f"Calls end without an answer after about {format_rough(self.wait_ms)} ms."
+        if self.cause == "error" and self.status:
+            return f"It answers with status {self.status}."
+        sentences = {
+            "cut_off": "Calls hit the caller's timeout.",
+            "unanswered": "It can't be reached.",
+            "error": "It answers with errors, or can't be reached.",
+        }
+        if self.cause in sentences:
+            return sentences[self.cause]
+        return f"The caller's {'breaker rejects' if self.open_breakers else 'breaker or limits reject'} the calls."
+
+
+def add_up(readings: Sequence[Reading]) -> Reading:
+    """Return one reading of different calls. It fails in the way of the worst one."""
+    if len(readings) == 1:
+        return readings[0]
+    worst = max(readings, key=lambda reading: (reading.is_broken, reading.failed, reading.calls))
+    total = replace(
+        worst,
+        calls=sum(reading.calls for reading in readings),
+        failed=sum(reading.failed for reading in readings),
+        doubt=worst.doubt or max(reading.doubt for reading in readings),
+        open_breakers=sum(reading.open_breakers for reading in readings),
+        breakers=sum(reading.breakers for reading in readings),
+    )
+    total.good_streak = total.calls if worst.has_recovered else 0
+    return total
