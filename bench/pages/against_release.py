@@ -93,9 +93,10 @@ def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds
 
 
 @contextmanager
-def start_visitors(commit: str, script: str) -> Iterator[tuple[Visit, Visit]]:
+def start_visitors(commit: str, script: str, **settings: str) -> Iterator[tuple[Visit, Visit]]:
     """Run the script in the commit and in this checkout, on one database with the commit's demo."""
     with deploy() as site:
+        site.environment.update(settings)
         released = site.home / "old"
         archive = subprocess.check_output(["git", "archive", "--prefix=old/", commit], cwd=PROJECT)
         subprocess.run(["tar", "x"], input=archive, cwd=site.home, check=True)
