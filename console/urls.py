@@ -60,10 +60,19 @@ from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
 from console.observations import calls as observed_calls
-from console.observations import signing as adopted_signing
 from console.observations import telemetry
 from console.problems import page as problems
-from console.review import approval_rules, invitations, quick_change, review, signing, submit, threads, verification
+from console.review import (
+    adopted,
+    approval_rules,
+    invitations,
+    quick_change,
+    review,
+    signing,
+    submit,
+    threads,
+    verification,
+)
 from console.set_up import connect, connections, invitation, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
 
@@ -251,7 +260,7 @@ urlpatterns = [
     protected_path("observations/calls/", observed_calls.calls, "observed-calls"),
     protected_path("observations/<int:key>/accept/", observation_actions.accept, "observation-accept"),
     protected_path("observations/decide/", observation_actions.decide, "observations-decide"),
-    protected_path("observations/sign/", adopted_signing.sign_adopted, "sign-adopted"),
+    protected_path("observations/sign/", adopted.sign_adopted, "sign-adopted"),
     protected_path("observations/names/", observation_actions.names, "observed-names"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),
     protected_path("observations/<int:key>/names/<str:side>/", observation_actions.match_name, "observed-name"),

@@ -30,7 +30,8 @@ class Picture:
     height: int = 760
 
 
-PICTURES = (
+OUTAGE = Picture("problems", "ops", "/problems/")
+HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
     Picture("map", "ann", "/landscape/", height=900),
     Picture("editor", "ann", "/integrations/delivery-slots/design/?edit=overview"),
@@ -43,6 +44,7 @@ PICTURES = (
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),
     Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
+PICTURES = (*HEALTHY, OUTAGE)
 
 
 def main() -> None:
@@ -59,7 +61,7 @@ def main() -> None:
         pages["ops"].goto(f"{PAYMENTS}/live/")
         expect(pages["ops"].locator("#board")).to_contain_text("2 up to date", timeout=90_000)
         wait_for_observations(pages["ann"])
-        for picture in PICTURES:
+        for picture in HEALTHY:
             take(pages[picture.username], picture)
         take_outage(pages["ops"])
 
@@ -68,7 +70,7 @@ def take_outage(page: Page) -> None:
     page.goto("/demo/")
     page.get_by_role("button", name="Fails with 500").click()
     page.wait_for_timeout(45_000)
-    take(page, Picture("problems", "ops", "/problems/"))
+    take(page, OUTAGE)
     page.goto("/demo/")
     page.get_by_role("form", name="Payment service").get_by_role("button", name="Works").click()
 

@@ -12,11 +12,11 @@ from registry.formats.monitoring.alerts import compute_budget
 from registry.formats.monitoring.observed_rules import describe_sources
 from registry.formats.monitoring.routes import build_plan
 from registry.models import Environment, Integration
+from registry.services.live import pact_status
 from registry.services.monitoring import (
     badges,
     current,
     designs,
-    pact_broker,
     periods,
     prometheus,
     service_levels,
@@ -56,7 +56,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
         ],
         "left_out": alert_plan.left_out + alert_plan.unrouted,
         "rule_sources": describe_sources(design),
-        "pact_problem": pact_broker.find_problem(integration),
+        "pact_problem": pact_status.find_problem(integration),
         "moments": timeline.list_latest(integration),
         "checks": [target for target in targets if target.check],
         "unchecked": [target for target in targets if not target.check],

@@ -27,8 +27,7 @@ from registry.models import (
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
-from registry.services.live import board, releases
-from registry.services.monitoring import pact_broker
+from registry.services.live import board, pact_status, releases
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 
@@ -131,7 +130,7 @@ def _check_tests(integration: Integration, revision: Revision) -> Check:
     if failed_titles:
         text = f"Failed tests of {revision.version}: {', '.join(failed_titles[:MAX_NAMED])}."
         return Check("tests", "failed", text, "Fix the service, or change the design record.")
-    if doubt := pact_broker.explain_doubt(integration, revision, outcomes):
+    if doubt := pact_status.explain_doubt(integration, revision, outcomes):
         return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
         return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")

@@ -3,19 +3,16 @@
 import base64
 import json
 import logging
-from collections.abc import Container
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
 from django.conf import settings
-from django.core.cache import cache
-from redis.exceptions import RedisError
 
-from registry.formats.exporters.pact import PactFile, build_pacts, list_titles
-from registry.models import Integration, Revision, System, to_version
+from registry.formats.exporters.pact import PactFile, build_pacts
+from registry.models import Integration, System, to_version
 from registry.outgoing import outgoing_http
+from registry.services.live import pact_status
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import DomainError
@@ -24,8 +21,6 @@ log = logging.getLogger(__name__)
 
 TOKEN = "pact-broker"  # noqa: S105 - the name of a file
 """The file with a token or `user:password`, in the integration's folder in CHECK_SECRETS. Without it, none is sent."""
-PROBLEM_SECONDS = 3_600
-"""How long a problem is remembered. Brokers are read every 15 minutes."""
 
 
 class PactBrokerError(Exception):
@@ -51,32 +46,8 @@ def read_all() -> int:
         except (PactBrokerError, DomainError) as error:
             problem = str(error)
             log.warning("no results from the Pact broker of %s: %s", integration.slug, problem)
-        with suppress(RedisError):
-            cache.set(_build_problem_key(integration), problem, PROBLEM_SECONDS)
+        pact_status.remember_problem(integration, problem)
     return changed_count
-
-
-def find_problem(integration: Integration) -> str:
-    """Return why the broker of the version in force could not be read the last time, or an empty string."""
-    try:
-        return str(cache.get(_build_problem_key(integration), ""))
-    except RedisError:
-        return ""
-
-
-def explain_doubt(integration: Integration, revision: Revision, reported_titles: Container[str]) -> str:
-    """Return why the pacts of a version that names a broker can't be called verified, or ""."""
-    if not revision.record.testing.pact.broker_url:
-        return ""
-    if unverified := [title for title in list_titles(revision.record) if title not in reported_titles]:
-        return f"Not verified: {', '.join(unverified)}."
-    if revision.pk == integration.in_force_id and (problem := find_problem(integration)):
-        return f"The Pact broker has no current result. {problem}"
-    return ""
-
-
-def _build_problem_key(integration: Integration) -> str:
-    return f"pact-broker:problem:{integration.in_force_id}"
 
 
 def read(integration: Integration) -> int:

@@ -10,7 +10,7 @@ from django.urls import reverse
 
 from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
-from registry.services.live import release_checks
+from registry.services.live import pact_status, release_checks
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import landscape
 from tests.console.browsing import browse, text
@@ -92,7 +92,7 @@ def test_the_latest_versions_only_count_if_they_have_no_branch(
 
     monkeypatch.setattr(outgoing_http, "send", send)
     pact_broker.read_all()
-    assert (get_outcome(approved), pact_broker.find_problem(approved)) == (expected, problem)
+    assert (get_outcome(approved), pact_status.find_problem(approved)) == (expected, problem)
 
 
 @pytest.mark.slow

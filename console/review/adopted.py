@@ -76,7 +76,7 @@ def _render_page(request: PageRequest, refusal: DomainError | None = None, chose
     for row in rows:
         meanings |= {row.review.get_meaning(part.role): part.role.label for part in row.offer.parts}
     context = {"rows": rows, "meanings": meanings, "refused": refusal, "chosen": chosen.split()}
-    return render(request, "console/observations/sign.html", context, status=get_status(refusal) if refusal else 200)
+    return render(request, "console/review/adopted.html", context, status=get_status(refusal) if refusal else 200)
 
 
 def _list_rows(by: Person) -> Iterator[Row]:
