@@ -9,6 +9,7 @@ from typing import Any
 
 from registry.dead_letters.content import spellings
 from registry.dead_letters.content.hidden_dates import HiddenDates
+from registry.dead_letters.content.readings import Reading, TooManyReadings, list_readings
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 
@@ -33,6 +34,7 @@ class HiddenValues:
         self._spellings: set[str] = set()
         for value in self.values:
             self._spellings.update(_fold(text) for text in spellings.list_spellings(value) if len(text) >= min_length)
+        self._spellings -= {"", " "}
         self._dates = HiddenDates(self.values)
         self._lengths: dict[str, set[int]] = {}
         for spelling in self._spellings:
@@ -62,8 +64,20 @@ class HiddenValues:
         return self.occur_in(spellings.decode_base64_text(text))
 
     def _find(self, text: str) -> Iterator[tuple[int, int]]:
-        folded = _fold(text) if self.values else ""
+        if not self.values:
+            return
+        try:
+            readings = list_readings(text)
+        except TooManyReadings:
+            yield 0, len(text)
+            return
+        for reading in map(Reading.fold_case, readings):
+            for start, end in self._find_in_folded(reading.text):
+                yield reading.locate(start, end)
+
+    def _find_in_folded(self, folded: str) -> Iterator[tuple[int, int]]:
         yield from self._dates.find(folded)
+        folded = _unify_spaces(folded)
         for spelling in self._list_candidates(folded):
             start = folded.find(spelling)
             while start >= 0:
@@ -167,8 +181,12 @@ def _read_labelled_value(text: str, start: int) -> list[str]:
 
 
 def _fold(text: str) -> str:
-    """Return the text in lower case, with each character at its position."""
-    return text.replace("İ", "i").lower().replace("ς", "σ")
+    return _unify_spaces(Reading(text).fold_case().text)
+
+
+def _unify_spaces(text: str) -> str:
+    """A form writes a space as a plus, and a log may write a line break as a space."""
+    return text.replace("+", " ").replace("\n", " ")
 
 
 def _stands_alone(text: str, start: int, end: int) -> bool:

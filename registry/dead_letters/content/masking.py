@@ -10,7 +10,7 @@ from typing import Any, Self
 
 from registry.brokers import Headers, Value, to_text
 from registry.brokers.base import AMQP_TYPES
-from registry.dead_letters.content import hidden_values, spellings
+from registry.dead_letters.content import hidden_values, loose_fields, spellings
 from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.payloads import PlainPayload
@@ -87,6 +87,7 @@ class Mask:
         patterns |= {pattern.removeprefix("data.") for pattern in patterns}
         self.paths = frozenset(tuple(pattern.strip(".").split(".")) for pattern in patterns)
         self.headers = frozenset(patterns | {pattern.removeprefix("headers.") for pattern in patterns})
+        self.field_names = frozenset(path[-1] for path in self.paths)
         self.values = self.copies = HiddenValues()
         """The masked values of one message, and those that are long enough to recognize a copy: see `bind`."""
 
@@ -97,14 +98,17 @@ class Mask:
         """Return a mask that also hides the masked values of these payloads wherever else they occur."""
         if not self:
             return self
-        values = set(self.values.values)
+        values = set(self.copies.values)
+        possible_values = set(self.values.values)
         for payload in payloads:
             values.update(self._list_body_values(payload.body), self._list_header_values(payload.headers))
             if isinstance(payload, DecodedPayload) and payload.key_json:
                 values.update(self._list_body_values(payload.key_json))
+            if not may_have_fields(payload.body):
+                possible_values.update(loose_fields.list_binary_texts(payload.body))
         bound_mask = copy(self)
         bound_mask.hides_sentences |= any(isinstance(part, DecodedPayload) and part.awaits_schema for part in payloads)
-        bound_mask.values = HiddenValues(values)
+        bound_mask.values = HiddenValues(values | possible_values)
         bound_mask.copies = HiddenValues(values, min_length=MIN_COPY_LENGTH)
         return bound_mask
 
@@ -117,6 +121,8 @@ class Mask:
             yield from self._list_values(parse_fields(body))
         except InvalidRecord:
             yield from self._list_values(body)
+            for text in hidden_values.decode_loosely(body):
+                yield from loose_fields.list_text_values(text, self.field_names)
 
     def _list_header_values(self, headers: Headers) -> Iterator[str]:
         for name, value in headers:
@@ -133,7 +139,8 @@ class Mask:
                 yield from self._list_values(member, (*steps, step), depth)
         elif isinstance(value, str | bytes):
             for content in [value] if isinstance(value, str) else hidden_values.decode_loosely(value):
-                yield from hidden_values.list_labelled_values(content, {path[-1] for path in self.paths})
+                yield from hidden_values.list_labelled_values(content, self.field_names)
+                yield from loose_fields.list_form_values(content, self.field_names)
             if depth < hidden_values.MAX_WRAPPINGS and (inner := hidden_values.unwrap(value)) is not None:
                 yield from self._list_values(inner, steps, depth + 1)
 

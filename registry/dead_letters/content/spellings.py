@@ -1,14 +1,11 @@
-"""Lists the ways in which programs write a value into an error, and unwraps values that are encoded."""
+"""Lists the forms of a value that decoding a text can't bring back: formatted numbers, and dumps of its bytes."""
 
 import base64
 import binascii
-import html
-import json
 import re
 import zlib
 from collections.abc import Iterator
 from decimal import Decimal
-from urllib.parse import quote, quote_plus
 
 MIN_ENCODED_SIZE = 4
 """Fewer bytes have encodings that occur by chance."""
@@ -19,12 +16,11 @@ _BASE64 = re.compile(r"[A-Za-z0-9+/_-]{2,}={0,2}")
 _FROM_URL_SAFE, _TO_URL_SAFE = str.maketrans("-_", "+/", "\r\n"), str.maketrans("+/", "-_")
 _DECIMAL = re.compile(r"-?[0-9]{1,30}(\.[0-9]{1,30})?")
 _ACCOUNT_NUMBER = re.compile(r"[A-Za-z]{0,2}[0-9][0-9A-Za-z]{11,33}")
-_ESCAPED_BY_LIBRARIES = (re.compile("[<>&]"), re.compile("[<>&=']"), re.compile("[<>&'+`]"))
-"""Go, Gson and .NET write these characters as \\u0026 in JSON."""
 
 
 def list_spellings(value: str) -> set[str]:
-    spellings = {*_list_escaped(value), *_list_number_formats(value), *_list_encoded(value.encode(errors="replace"))}
+    utf8 = value.encode(errors="replace")
+    spellings = {value, utf8.decode("latin-1"), *_list_number_formats(value), *_list_encoded(utf8)}
     if raw := decode_base64(value):
         # Avro's and Protobuf's bytes are shown in Base64, but the consumer had the bytes.
         spellings.update(_list_encoded(raw))
@@ -54,29 +50,6 @@ def decode_base64_text(text: str) -> str:
         return ""
     is_complete = len(text) % 4 == 0 or len(decoded) > MIN_ENCODED_SIZE
     return decoded if is_complete and "".join(decoded.split()).isprintable() else ""
-
-
-def _list_escaped(value: str) -> Iterator[str]:
-    yield value
-    if value.isascii() and value.isalnum():
-        return
-    encoded = value.encode(errors="replace")
-    yield from (html.escape(value), html.escape(value, quote=False), value.replace("'", "''"))
-    yield html.escape(value).replace("&#x27;", "&#39;")
-    yield html.escape(value).replace("&#x27;", "&apos;")
-    yield value.encode("ascii", errors="xmlcharrefreplace").decode()
-    yield from (quote(encoded, safe=""), quote(encoded, safe="/@"), quote_plus(encoded))
-    yield from (repr(value)[1:-1], ascii(value)[1:-1], repr(encoded)[2:-1], encoded.decode("latin-1"))
-    for escaped in {json.dumps(value)[1:-1], json.dumps(value, ensure_ascii=False)[1:-1]}:
-        variants = {escaped, escaped.replace("/", "\\/")}
-        variants |= {pattern.sub(_escape_character, escaped) for pattern in _ESCAPED_BY_LIBRARIES}
-        for variant in variants:
-            # JSON in a string of other JSON is escaped once more.
-            yield from (variant, json.dumps(variant, ensure_ascii=False)[1:-1])
-
-
-def _escape_character(match: re.Match[str]) -> str:
-    return f"\\u{ord(match[0]):04x}"
 
 
 def _list_number_formats(value: str) -> Iterator[str]:
