@@ -54,6 +54,7 @@ def move(
         "moved_at": at or timezone.now(),
         "moved_by": by,
         "why": reason,
+        "is_result_unknown": False,
     }
     if not unchanged_row.update(**fields, **changes):
         return False
@@ -74,8 +75,18 @@ def move_all(
     """Change the state of several messages. Return how many were still in the expected state."""
     unchanged_rows = DeadLetter.objects.filter(pk__in=list(keys), state=from_state)
     return unchanged_rows.update(
-        state=to, version=F("version") + 1, moved_at=at or timezone.now(), moved_by=by, why=reason
+        state=to,
+        version=F("version") + 1,
+        moved_at=at or timezone.now(),
+        moved_by=by,
+        why=reason,
+        is_result_unknown=(from_state, to) == (DeadLetter.State.PUBLISHED, DeadLetter.State.UNCERTAIN),
     )
+
+
+def mark_result_unknown(keys: Iterable[int], *, reason: str) -> int:
+    """Hand sent messages back to people, because nothing shows that they were processed."""
+    return move_all(keys, DeadLetter.State.PUBLISHED, DeadLetter.State.UNCERTAIN, reason=reason)
 
 
 def list_balances() -> list[Balance]:

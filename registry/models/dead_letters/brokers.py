@@ -8,9 +8,7 @@ from ..checks import SLUG
 
 
 class Broker(models.Model):
-    """A broker in one environment, identified by its name in design records. Only a reference to its password is
-    stored.
-    """
+    """A broker in one environment, identified by its name in design records."""
 
     class Kind(models.TextChoices):
         RABBITMQ = "rabbitmq", "RabbitMQ"
@@ -26,6 +24,9 @@ class Broker(models.Model):
     """The address without a password: host:port for Kafka, the endpoint with its region for SQS."""
     credentials = models.CharField(max_length=300, blank=True)
     """Where user:password is stored: `env:NAME` or `file:/path`. `aws:PROFILE` uses the AWS credential chain."""
+    username = models.CharField(max_length=300, blank=True, db_default="")
+    sealed_password = models.TextField(blank=True, db_default="")
+    """A password that was typed instead, encrypted."""
     authority = models.CharField(max_length=300, blank=True, db_default="")
     """The file with the authorities that sign the broker's certificate, as `file:/path`."""
     client_certificate = models.CharField(max_length=300, blank=True, db_default="")

@@ -160,6 +160,8 @@ class DeadLetter(models.Model):
     moved_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
     """The user who changed the state; null if the registry did."""
     why = models.CharField(max_length=500, blank=True)
+    is_result_unknown = models.BooleanField(default=False, db_default=False)
+    """Whether the message is uncertain although the broker confirmed it: nothing shows that it was processed."""
 
     reason = models.CharField(max_length=100, blank=True)
     error_class = models.CharField(max_length=300, blank=True)
@@ -248,6 +250,9 @@ class DeadLetter(models.Model):
             models.Index(fields=("source",), condition=Q(has_unread_fields=True), name="letter_unread"),
             models.Index(
                 fields=("source", "stream_position"), condition=~Q(stream_position=""), name="letter_by_stream_position"
+            ),
+            models.Index(
+                fields=("moved_at",), condition=Q(state__in=["published", "uncertain"]), name="letter_awaited"
             ),
             models.Index(fields=("wire_id",), name="letter_by_wire_id"),
             models.Index(fields=("root",), condition=Q(root__isnull=False), name="letter_by_root"),

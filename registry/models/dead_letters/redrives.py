@@ -31,7 +31,14 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
         items = RedriveItem.objects.filter(job=OuterRef("pk")).values("job").annotate(count=Count("*")).values("count")
         # With `is_unfit`, the index of failed items applies.
         came_back = items.filter(came_back=True, is_unfit=False)
-        return self.annotate(came_back=came_back, refused=items.filter(state=RedriveItem.State.REFUSED))
+        sent_items = RedriveItem.objects.filter(IS_SENT, job=OuterRef("pk"))
+        return self.annotate(
+            came_back=came_back,
+            refused=items.filter(state=RedriveItem.State.REFUSED),
+            result_unknown=Exists(sent_items.filter(letter__state=DeadLetter.State.UNCERTAIN)),
+            awaited=Exists(sent_items.filter(letter__state=DeadLetter.State.PUBLISHED)),
+            processed=Exists(sent_items),
+        )
 
     def ended(self) -> Self:
         """Select finished and cancelled redrives."""
@@ -112,7 +119,11 @@ class RedriveJob(models.Model):
     next_check_at = models.DateTimeField(null=True)
     """The earliest time at which the broker is asked again about unread and uncertain messages."""
     consumer_note = models.CharField(max_length=500, blank=True, db_default="")
-    """Who hasn't read the sent messages, or why that is unknown."""
+    """Only releases up to 0.4.0 use this, and one may run during an upgrade."""
+    needs_evidence = models.BooleanField(default=False, db_default=False)
+    """Whether a wave waits for a person if the broker can't tell what became of the one before."""
+    sends_envelopes = models.BooleanField(default=False, db_default=False)
+    """Whether its requester chose to send envelopes that the source's conventions don't open."""
     lease_until = models.DateTimeField(null=True)
     fence = models.PositiveBigIntegerField(default=0)
 
@@ -184,9 +195,17 @@ class RedriveItem(models.Model):
     note = models.CharField(max_length=500, blank=True)
     settled_at = models.DateTimeField(null=True)
     read_at = models.DateTimeField(null=True)
-    """When the broker first reported that the consumers have read the message."""
+    """When the broker first reported that the consumers have acknowledged the message."""
     is_read_assumed = models.BooleanField(default=False, db_default=False)
-    """Whether the broker can't report that, so that `read_at` is the time of sending."""
+    """Whether the broker can't report that, so that `read_at` is only when the message no longer seemed to wait."""
+    broker_note = models.CharField(max_length=500, blank=True, db_default="")
+    """Why the message didn't count as acknowledged when the broker was last asked."""
+    missing_since = models.DateTimeField(null=True)
+    """Since when the message has been neither in its queue nor acknowledged."""
+    doubt = models.CharField(max_length=500, blank=True, db_default="")
+    """Why no answer of the broker can show that the message was processed."""
+    is_reopened = models.BooleanField(default=False, db_default=False)
+    """Whether a person reopened the message after it was sent. Its state then says nothing about this redrive."""
     searched_at = models.DateTimeField(null=True)
     """When the destination was last searched for the uncertain message."""
 
@@ -217,6 +236,11 @@ class RedriveItem(models.Model):
         )
 
 
+IS_SENT = Q(state=RedriveItem.State.SENT, is_reopened=False)
+IS_AWAITED = IS_SENT & Q(letter__state__in=(DeadLetter.State.PUBLISHED, DeadLetter.State.UNCERTAIN))
+IS_ACKNOWLEDGED = Q(read_at__isnull=False, is_read_assumed=False, doubt="")
+
+
 class RedriveAttempt(models.Model):
     """One attempt to send a message, committed before it is sent."""
 
@@ -244,7 +268,9 @@ class RedriveAttempt(models.Model):
     settled_at = models.DateTimeField(null=True)
     why = models.CharField(max_length=500, blank=True)
     position = models.CharField(max_length=200, blank=True, db_default="")
-    """Where the broker stored the message, if the destination is a log."""
+    """See `brokers.SendOutcome.position`."""
+    body_hash = models.CharField(max_length=32, blank=True, db_default="")
+    """Recognizes the message if it fails again without its headers: see `messages.hash_body`."""
 
     class Meta:
         ordering = ("letter", "number")
@@ -258,4 +284,7 @@ class RedriveAttempt(models.Model):
                 name="attempt_settled_has_moment",
             ),
         )
-        indexes = (models.Index(fields=("lease_until",), condition=Q(state="claimed"), name="attempt_outstanding"),)
+        indexes = (
+            models.Index(fields=("lease_until",), condition=Q(state="claimed"), name="attempt_outstanding"),
+            models.Index(fields=("body_hash",), name="attempt_by_body"),
+        )

@@ -15,7 +15,12 @@ from ..checks import both_or_neither
 from .brokers import Broker
 
 READINGS_KEPT_DAYS = 14
-CONVENTIONS = ("error_class_header", "error_message_header", "stack_header", "origin_header", "id_header")
+FAILURE_CONVENTIONS = (
+    *("error_class_header", "error_message_header", "stack_header", "origin_header"),
+    *("consumer_header", "attempts_header", "failed_at_header", "event_type_header"),
+)
+ENVELOPE_CONVENTIONS = ("original_message_field", "original_key_field", "original_headers_field")
+CONVENTIONS = (*FAILURE_CONVENTIONS, "id_header", *ENVELOPE_CONVENTIONS)
 
 
 class DeadLetterSourceQuerySet(models.QuerySet["DeadLetterSource"]):
@@ -83,8 +88,17 @@ class DeadLetterSource(models.Model):
     error_message_header = models.CharField(max_length=200, blank=True, db_default="")
     stack_header = models.CharField(max_length=200, blank=True, db_default="")
     origin_header = models.CharField(max_length=200, blank=True, db_default="")
+    consumer_header = models.CharField(max_length=200, blank=True, db_default="")
+    attempts_header = models.CharField(max_length=200, blank=True, db_default="")
+    failed_at_header = models.CharField(max_length=200, blank=True, db_default="")
+    event_type_header = models.CharField(max_length=200, blank=True, db_default="")
     id_header = models.CharField(max_length=200, blank=True, db_default="")
     """The headers, or fields of the body, in which a team's own code describes a failure."""
+    original_message_field = models.CharField(max_length=200, blank=True, db_default="")
+    original_key_field = models.CharField(max_length=200, blank=True, db_default="")
+    original_headers_field = models.CharField(max_length=200, blank=True, db_default="")
+    """The fields of an envelope that hold the message that failed."""
+    is_original_base64 = models.BooleanField(default=False, db_default=False)
     removed_headers = ArrayField(models.CharField(max_length=200), default=list, db_default=[])
     is_regrouping = models.BooleanField(default=False, db_default=False)
     """Whether stale messages also get their cause anew."""
@@ -95,7 +109,7 @@ class DeadLetterSource(models.Model):
     unknown_policy = models.CharField(max_length=10, choices=UnknownPolicy, blank=True)
     """"" uses the design's policy: see `guarantees.unknown_policy`."""
     returns_within_seconds = models.PositiveIntegerField(default=600)
-    """A redriven message that doesn't fail again within this time is presumed processed."""
+    """A retried message counts as processed if it doesn't fail again within this time after its acknowledgement."""
     is_active = models.BooleanField(default=True)
     created_at = models.DateTimeField()
 
@@ -185,7 +199,7 @@ class DeadLetterSource(models.Model):
 
     @property
     def unsent_headers(self) -> tuple[str, ...]:
-        return *self.error_headers, *self.removed_headers
+        return *self.error_headers, self.attempts_header, self.failed_at_header, *self.removed_headers
 
     @property
     def reads(self) -> bool:

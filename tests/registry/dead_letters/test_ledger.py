@@ -19,10 +19,10 @@ TRANSITIONS: dict[str, frozenset[str]] = {
     ),
     State.QUEUED: frozenset({State.PUBLISHING, State.OPEN, State.UNCERTAIN, State.EXPIRED}),
     State.PUBLISHING: frozenset({State.PUBLISHED, State.OPEN, State.UNCERTAIN}),
-    State.PUBLISHED: frozenset({State.RESOLVED, State.PRESUMED_RESOLVED, State.RETURNED}),
+    State.PUBLISHED: frozenset({State.RESOLVED, State.PRESUMED_RESOLVED, State.RETURNED, State.UNCERTAIN}),
     State.UNCERTAIN: frozenset(
         {
-            *(State.PUBLISHING, State.OPEN, State.PUBLISHED, State.RESOLVED),
+            *(State.PUBLISHING, State.OPEN, State.PUBLISHED, State.RESOLVED, State.PRESUMED_RESOLVED),
             *(State.RETURNED, State.ARCHIVED, State.DISCARDED, State.EXPIRED),
         }
     ),
