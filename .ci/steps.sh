@@ -91,6 +91,12 @@ install_brokers() {
         mvn -q -B -f tests/tools/kafka dependency:copy-dependencies
 }
 
+install_consumers() {
+    install_from_debian npm go
+    install_into tests/tools/consumers/node_modules "$(cksum <tests/tools/consumers/package-lock.json)" \
+        "consumers for Node.js" npm ci --prefix tests/tools/consumers --no-audit --no-fund --ignore-scripts
+}
+
 install_keycloak() {
     install_from_debian javac mvn
     install_into tests/tools/keycloak/server "$(cksum <tests/tools/keycloak/install)" Keycloak tests/tools/keycloak/install
