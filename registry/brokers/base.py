@@ -2,12 +2,14 @@
 
 import hashlib
 import ssl
-from collections.abc import Callable, Generator, Mapping, Sequence, Set
+from collections.abc import Callable, Generator, Sequence, Set
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
-from typing import Any, Protocol
+from typing import Any, NoReturn, Protocol
+
+from .receipts import ACKNOWLEDGED, Evidence, Receipt, RouteTrace, SentMessage
 
 Value = str | bytes | int | float | bool | datetime | None | list["Value"] | dict[str, "Value"]
 Headers = tuple[tuple[str, Value], ...]
@@ -82,6 +84,14 @@ class Unreachable(BrokerError):
     """The broker can't be reached, or the connection was lost."""
 
 
+class BrokerBusy(BrokerError):
+    """The broker accepts no messages for now. Nothing was sent."""
+
+
+class SendingForbidden(BrokerError):
+    """The registry's user may not send to the place."""
+
+
 class QueueBusy(BrokerError):
     """Another consumer is reading, and only one may."""
 
@@ -112,6 +122,12 @@ class Tls:
         return context
 
 
+def refuse_management(path: str) -> NoReturn:
+    raise UnsupportedOperation(
+        "RabbitMQ only lists queues through its management API. An administrator can add its address to the broker."
+    )
+
+
 @dataclass(frozen=True, slots=True)
 class Place:
     """A queue, stream or topic of a broker."""
@@ -124,6 +140,8 @@ class Place:
     tls: Tls = Tls()
     token: str = ""
     """An OAuth token, or the session token of a temporary AWS key."""
+    ask_management: Callable[[str], Any] = refuse_management
+    """Returns the JSON at a path of RabbitMQ's management API. Raises BrokerError."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -220,6 +238,10 @@ class OutgoingMessage:
     partition: int | None = None
     """The Kafka partition. If it is None or doesn't exist, the partitioner chooses."""
     partitioner: str = "murmur2"
+    exchange: str = ""
+    """The original RabbitMQ exchange, if it is known."""
+    rejected_in: str = ""
+    """The queue from which RabbitMQ itself moved the message to the dead letters."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -227,7 +249,7 @@ class SendOutcome:
     sent: SendStatus
     reason: str = ""
     position: str = ""
-    """Where a log stored the message: see `BrokerMessage.full_position`."""
+    """Where a log stored the message: see `BrokerMessage.full_position`. For RabbitMQ, see `rabbitmq_receipts`."""
 
 
 class MessageBatch(Protocol):
@@ -287,12 +309,24 @@ class Broker(Protocol):
         """Return how long messages are kept, or -1 if they don't expire. None if the broker doesn't say."""
         return None
 
-    def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
-        """Return the positions that a consumer group has not read, or None if the broker doesn't know the group.
+    def list_failure_origins(self) -> list[str]:
+        """List the queues whose failed messages the broker moves to this place, if their messages don't name them."""
+        return []
 
-        The position "" stands for all messages so far. A queue has no other, and no groups. Raises UnsupportedOperation
-        if the broker can't tell.
-        """
+    def trace_route(self, message: OutgoingMessage) -> RouteTrace:
+        """Tell which way the message would take, without sending it. Raises SendingForbidden if that is known."""
+        return RouteTrace()
+
+    def explain_missing_receipts(self) -> str:
+        """Return why the broker won't tell whether messages to this place were acknowledged, or "" if it will."""
+        return ""
+
+    def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
+        """Tell for each message whether this consumer group has acknowledged it. A queue has no groups."""
+
+    def check_accepting(self) -> None:
+        """Raise BrokerBusy if the broker would hold a message back without an answer."""
+        return
 
     def read_since(self, since: datetime) -> Generator[BrokerMessage]:
         """Yield at least the messages that were stored since this time, without side effects."""
@@ -314,11 +348,8 @@ class Broker(Protocol):
         `on_exclusive` is called when there is no other consumer, before any message is delivered.
         """
 
-    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
-        """Return why the queue might drop or move a message that is delivered and put back, or "" if it can't.
-
-        `fetch_settings` asks the broker's management API about the queue, and raises BrokerError.
-        """
+    def find_look_hazard(self) -> str:
+        """Return why the queue might drop or move a message that is delivered and put back, or "" if it can't."""
         return "It is not known whether this queue keeps a message that is put back."
 
     def look(self, limit: int) -> list[BrokerMessage]:
@@ -340,6 +371,30 @@ class LogBroker:
     """Base class of places whose messages stay when they are read."""
 
     modes = frozenset({Mode.COUNTS, Mode.CURSOR})
+    name: str
+
+    def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
+        """Return the positions that a consumer group has not passed, or None if the broker doesn't know the group.
+
+        The position "" stands for all messages so far.
+        """
+        raise NotImplementedError
+
+    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+        """Return the positions of the messages that the log has lost. A group passes them without receiving them."""
+        raise NotImplementedError
+
+    def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
+        unread = self.list_unread(group, {message.position for message in messages})
+        if unread is None:
+            note = f"The broker knows no consumer group {group} of {self.name}."
+            return [Receipt(Evidence.WAITING, note)] * len(messages)
+        waiting = Receipt(Evidence.WAITING, f"The consumer group {group} has not acknowledged it.")
+        receipts = dict.fromkeys(unread, waiting)
+        if passed := [message for message in messages if message.position and message.position not in unread]:
+            gone = Receipt(Evidence.GONE, f"It is no longer in {self.name}, so {group} may never have received it.")
+            receipts |= dict.fromkeys(self.list_dropped(passed), gone)
+        return [receipts.get(message.position, ACKNOWLEDGED) for message in messages]
 
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None

@@ -95,6 +95,8 @@ class Description:
     address: AddressFormat
     socket_address: AddressFormat | None = None
     choose_login: Callable[[Mapping[str, str]], Login] = lambda _options: Login.PASSWORD
+    has_default_user: bool = False
+    """Whether a password without a user is that of a default user, and not a token."""
     greets_before_tls: bool = False
     """Whether a connection starts without encryption, even if it uses TLS."""
 
@@ -112,6 +114,8 @@ class Description:
     """By kind of place; "" is for all others."""
     consume_risk: str = ""
     """The side effects of taking messages from a queue, displayed to the user who agrees to it."""
+    consume_notes: Mapping[str, str] = field(default_factory=dict)
+    """Further side effects, by kind of place."""
     look_risk: str = ""
     """The side effects of looking at the first messages of a queue and putting them back."""
     delivery_counting_kinds: tuple[str, ...] = ()

@@ -4,6 +4,7 @@ import json
 import time
 from collections import deque
 from collections.abc import Generator, Sequence, Set
+from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from operator import methodcaller
@@ -24,12 +25,14 @@ from confluent_kafka import (
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
 from .base import (
+    ATTEMPT,
     ELSEWHERE,
     KAFKA_UNREAD,
     LOG_RECREATED,
     MAX_BYTES,
     MESSAGE_ID,
     Broker,
+    BrokerBusy,
     BrokerError,
     BrokerMessage,
     Depth,
@@ -49,10 +52,13 @@ from .base import (
     to_text,
 )
 from .kafka_login import build_connection_config
+from .receipts import SentMessage
 
 TIMEOUT_S = 10
 METADATA_WAITS_S = (1, 3, 6)
 """Errors are only reported between requests, so the first request is short."""
+MAX_THROTTLE_S = 2
+"""Kafka reads nothing from a throttled connection, so a message might time out after it was written."""
 MAX_GROUPS = 2_000
 SEARCH_BATCH = 5_000
 QUIET_S = 5
@@ -132,6 +138,7 @@ class Kafka(LogBroker, Broker):
         self.consumer = Consumer(self.reads)
         self.producer_config = common_config | PRODUCER_CONFIG
         self.producers: dict[tuple[str, str], Producer] = {}
+        self.throttled_until = 0.0
         try:
             if self.name:
                 self._list_partitions()
@@ -164,6 +171,25 @@ class Kafka(LogBroker, Broker):
                 unread.add(position)
         return unread
 
+    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+        bounds = self._fetch_bounds()
+        offsets = {position: tuple(map(int, position.split("/"))) for position, _ in messages}
+        # A topic that was created again has other records at these offsets. One of each partition shows that.
+        starts = {partition: offset for partition, offset in offsets.values() if offset >= bounds[partition][0]}
+        ends = {partition: offset + 1 for partition, offset in starts.items()}
+        # The registry's user needn't have the right to read a destination.
+        with suppress(BrokerError):
+            if not all(get_header(record.headers, ATTEMPT) for record in self._read(starts, ends, len(ends), starts)):
+                return offsets.keys()
+        return {position for position, (partition, offset) in offsets.items() if offset < bounds[partition][0]}
+
+    def check_accepting(self) -> None:
+        if (wait_s := self.throttled_until - time.monotonic()) > MAX_THROTTLE_S:
+            raise BrokerBusy(f"Kafka throttles the registry for {wait_s:.0f} seconds, because of a quota.")
+
+    def _on_throttle(self, event: Any) -> None:
+        self.throttled_until = max(self.throttled_until, time.monotonic() + event.throttle_time)
+
     def _fetch_committed(self, group: str, partitions: list[int]) -> dict[int, int] | None:
         """Return the group's next offset in each partition, or None if it has committed none."""
         # Without a subscription, the client only reads the group's offsets and doesn't join it.
@@ -174,6 +200,8 @@ class Kafka(LogBroker, Broker):
             raise BrokerError(f"Kafka does not report the offsets of group {group}: {error.args[0].str()}") from None
         finally:
             reader.close()
+        if errors := [partition.error for partition in committed if partition.error]:
+            raise BrokerError(f"Kafka does not report the offsets of group {group}: {errors[0].str()}")
         offsets = {topic_partition.partition: topic_partition.offset for topic_partition in committed}
         return offsets if any(offset >= 0 for offset in offsets.values()) else None
 
@@ -278,6 +306,7 @@ class Kafka(LogBroker, Broker):
             return SendOutcome(SendStatus.UNFIT, reason)
         if KAFKA_UNREAD in dict(message.headers):
             return SendOutcome(SendStatus.UNFIT, "Its headers could not be read, so it is not sent.")
+        self.check_accepting()
         is_partition_missing = message.partition not in (None, *self._list_partitions())
         if is_partition_missing:
             message = replace(message, partition=None)
@@ -296,7 +325,8 @@ class Kafka(LogBroker, Broker):
         settings = (PARTITIONERS[message.partitioner], compression)
         if settings not in self.producers:
             self.producers[settings] = Producer(
-                self.producer_config | {"partitioner": settings[0], "compression.type": compression}
+                self.producer_config
+                | {"partitioner": settings[0], "compression.type": compression, "throttle_cb": self._on_throttle}
             )
         producer = self.producers[settings]
         answers: list[KafkaError | SendOutcome] = []
@@ -349,6 +379,8 @@ class Kafka(LogBroker, Broker):
         topic = self._fetch_topics(self.name)[self.name]
         if topic.error and topic.error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED:
             raise BrokerError(f"The registry's Kafka user may not describe the topic {self.name}.")
+        if topic.error and topic.error.code() == KafkaError.LEADER_NOT_AVAILABLE:
+            raise BrokerBusy(f"The topic {self.name} has no leader at the moment.")
         if topic.error:
             raise NoSuchPlace(f"There is no topic {self.name}: {topic.error.str()}.")
         return sorted(topic.partitions)

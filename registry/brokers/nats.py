@@ -6,7 +6,7 @@ import json
 import re
 import threading
 from bisect import bisect_left
-from collections.abc import Coroutine, Generator, Set
+from collections.abc import Coroutine, Generator, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -43,6 +43,7 @@ from .base import (
     get_header,
     to_text,
 )
+from .receipts import SentMessage
 
 Result = TypeVar("Result")
 MESSAGE_ID = "Nats-Msg-Id"
@@ -125,7 +126,7 @@ class JetStream(LogBroker, Broker):
         except BaseException:
             self._stop()
             raise
-        self.stream = self.client.jetstream(timeout=TIMEOUT_S)
+        self.stream = self.client.jetstream(prefix=self.api, timeout=TIMEOUT_S)
 
     def measure_depth(self, *, reads: bool = False) -> Depth:
         state = self._wait(self._fetch_state())
@@ -149,7 +150,18 @@ class JetStream(LogBroker, Broker):
         self._wait(self._call_api("INFO", self._find_stream_name()))
 
     def list_readers(self) -> list[str]:
-        return [consumer.name for consumer in self._wait(self.stream.consumers_info(self._find_stream_name()))]
+        stream = self._find_stream_name()
+        names: list[str] = []
+        while page := self._wait(self.stream.consumers_info(stream, offset=len(names))):
+            names += [consumer.name for consumer in page]
+        return names
+
+    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+        stream = self._wait(self._call_api("INFO", self._find_stream_name()))
+        created_at = datetime.fromisoformat(stream["created"])
+        # The other kinds of streams delete a message when it is acknowledged.
+        first = stream["state"]["first_seq"] if stream["config"]["retention"] == "limits" else 0
+        return {position for position, sent_at in messages if sent_at < created_at or int(position) < first}
 
     def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
         stream = self._find_stream_name()

@@ -6,11 +6,11 @@ import struct
 import sys
 import time
 from collections import deque
-from collections.abc import Callable, Generator, Iterator, Mapping, Set
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
-from functools import partial
+from functools import cache, partial
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
@@ -28,12 +28,13 @@ from amqp.exceptions import (
     RecoverableConnectionError,
 )
 
-from . import amqp_messages, delivery_limits, frames
+from . import amqp_messages, delivery_limits, frames, rabbitmq_receipts
 from .base import (
     AMQP_UNREAD,
     LOG_RECREATED,
     MAX_BYTES,
     Broker,
+    BrokerBusy,
     BrokerError,
     BrokerMessage,
     Depth,
@@ -44,6 +45,7 @@ from .base import (
     PeekResult,
     Place,
     QueueBusy,
+    SendingForbidden,
     SendOutcome,
     SendStatus,
     Unreachable,
@@ -51,6 +53,9 @@ from .base import (
     get_header,
 )
 from .rabbitmq_description import CLASSIC, EXCHANGE, QUORUM, RABBITMQ, STREAM
+from .rabbitmq_management import Management
+from .rabbitmq_routes import Router
+from .receipts import Receipt, RouteTrace, SentMessage
 
 OFFSET = "x-stream-offset"
 DELIVERIES = "x-delivery-count"
@@ -81,6 +86,8 @@ FRAME = 20
 ENCODE_ERRORS = (struct.error, TypeError, ValueError, AttributeError, FrameSyntaxError, RecursionError)
 """The client's errors for values that AMQP can't represent."""
 MAX_KEY_SIZE = 255
+BLOCKED = "RabbitMQ blocks publishers, because it is low on memory or disk space."
+STREAM_RECEIPTS = "RabbitMQ doesn't report how far a stream was read."
 
 
 class RabbitMQ(Broker):
@@ -97,8 +104,13 @@ class RabbitMQ(Broker):
         self.modes = frozenset(RABBITMQ.list_modes(place.kind))
         self.largest_body_size = 1
         """The size of the largest body in the last batch from a queue."""
-        self.is_queue_name: dict[str, bool] = {}
+        self.management = Management(place.ask_management)
+        self.router = Router(place, self.management, cache(self._may_name_queue), cache(self._may_write))
+        self.is_blocked = False
+        self.awaits_confirmation = False
         self.connection = _build_connection(place)
+        self.connection.on_blocked = self._on_blocked
+        self.connection.on_unblocked = self._on_unblocked
         try:
             self.connection.connect()
         except (AccessRefused, NotAllowed) as error:
@@ -131,18 +143,40 @@ class RabbitMQ(Broker):
         # Consumers of a stream store their positions themselves.
         return None if self.is_stream else self.measure_depth().messages
 
-    def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
+    def trace_route(self, message: OutgoingMessage) -> RouteTrace:
+        if _has_long_key(message):
+            return RouteTrace()
+        route = self.router.choose(message)
+        # Only topic exchanges have permissions for each key.
+        if not self.router.may_write(route.exchange, route.key if route.exchange else ""):
+            exchange = route.exchange or "amq.default"
+            raise SendingForbidden(f"The registry's RabbitMQ user needs the permission to write to {exchange}.")
+        return self.router.trace(message)
+
+    def explain_missing_receipts(self) -> str:
+        if self.is_stream:
+            return STREAM_RECEIPTS
+        try:
+            self.management.list_exchanges()
+        except UnsupportedOperation:
+            return f"{rabbitmq_receipts.NO_COUNTS} An administrator can add its address to the broker."
+        except BrokerError as error:
+            return f"{rabbitmq_receipts.NO_COUNTS} {error}"
+        return ""
+
+    def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         """The groups of an exchange are the queues that it delivers to."""
         if self.is_stream:
-            raise UnsupportedOperation("RabbitMQ doesn't report how far a stream was read.")
+            raise UnsupportedOperation(STREAM_RECEIPTS)
         is_exchange = self.place.kind == EXCHANGE
-        if is_exchange and not (group and self._may_name_queue(group)):
+        if is_exchange and not self._may_name_queue(group):
             raise UnsupportedOperation("Name the queues of the exchange as its consumer groups in the design.")
+        name = group if is_exchange else self.place.name
         with self._open_channel() as channel:
-            queue = channel.queue_declare(group if is_exchange else self.place.name, passive=True)
-        # A quorum queue that can't answer in time reports no messages and no consumers.
-        is_empty = not queue.message_count and (queue.consumer_count or self.place.kind == CLASSIC)
-        return set() if is_empty else positions
+            queue = channel.queue_declare(name, passive=True)
+        management = Management(self.place.ask_management)
+        state = rabbitmq_receipts.QueueState(name, queue.message_count, queue.consumer_count, management)
+        return state.build_receipts(messages)
 
     def read_since(self, since: datetime) -> Generator[BrokerMessage]:
         if not self.is_stream:
@@ -243,11 +277,11 @@ class RabbitMQ(Broker):
         version = re.match(r"(\d+)\.(\d+)", str(self.connection.server_properties.get("version", "")))
         return (int(version[1]), int(version[2])) if version else None
 
-    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
+    def find_look_hazard(self) -> str:
         if self.place.kind == CLASSIC and self._is_classic():
             return ""
         try:
-            settings = fetch_settings()
+            settings = self.management.fetch_queue(self.place.name)
         except BrokerError as error:
             return f"{delivery_limits.UNREAD} {error}"
         return delivery_limits.find_hazard(settings, self._read_version())
@@ -303,26 +337,50 @@ class RabbitMQ(Broker):
     def send(self, message: OutgoingMessage) -> SendOutcome:
         if AMQP_UNREAD in dict(message.headers):
             return SendOutcome(SendStatus.UNFIT, "Part of it could not be read, so it is not sent.")
-        if len((message.routing_key or "").encode(errors="surrogatepass")) > MAX_KEY_SIZE:
+        if _has_long_key(message):
             return SendOutcome(SendStatus.UNFIT, f"Its routing key has more than {MAX_KEY_SIZE} bytes.")
-        exchange, key = self._choose_route(message.routing_key)
+        route = self.router.choose(message)
         amqp_message = amqp_messages.build_message(message)
-        if self.place.kind != EXCHANGE and key != self.place.name:
-            # The default exchange also delivers to the queues in this header, and removes it.
-            amqp_message.table += (("BCC", [self.place.name]),)
+        if route.hidden_key:
+            amqp_message.table += (("BCC", [route.hidden_key]),)
         if reason := self._check_sendable(amqp_message):
             return SendOutcome(SendStatus.UNFIT, reason)
-        outcome = self._publish(amqp_message, exchange, key)
-        if outcome.sent == SendStatus.CONFIRMED and message.routing_key not in (None, key):
-            return SendOutcome(
-                SendStatus.CONFIRMED, "Sent with the queue's name as routing key: its own may name another queue."
-            )
+        position = rabbitmq_receipts.record_counts(self.management, self.router.list_queues(message, route))
+        outcome = self._publish(amqp_message, route.exchange, route.key)
+        if outcome.sent == SendStatus.CONFIRMED:
+            return SendOutcome(SendStatus.CONFIRMED, route.change, position)
         return outcome
+
+    def check_accepting(self) -> None:
+        """RabbitMQ only tells of an alarm once a connection has published."""
+        self.router.may_write(self.place.name.partition(":")[0] if self.place.kind == EXCHANGE else "", "")
+
+    def _may_write(self, exchange: str, key: str) -> bool:
+        """Publish in a transaction and roll it back: RabbitMQ checks the permission, and delivers nothing."""
+        with self._open_channel() as channel:
+            channel.tx_select()
+            try:
+                # The channel's own method would turn on confirmations, which a transaction can't have.
+                amqp.Channel.basic_publish(channel, amqp.Message(b"-"), exchange, key)
+                channel.tx_rollback()
+            except ChannelError as error:
+                return not isinstance(error, AccessRefused)
+        return True
+
+    def _on_blocked(self, _reason: str) -> None:
+        """RabbitMQ reads nothing more from the connection, so only a confirmation is worth waiting for."""
+        self.is_blocked = True
+        if not self.awaits_confirmation:
+            raise BrokerBusy(BLOCKED)
+
+    def _on_unblocked(self) -> None:
+        self.is_blocked = False
 
     def _publish(self, message: Any, exchange: str, key: str) -> SendOutcome:
         returned: list[Any] = []
         with self._open_channel() as channel:
             channel.events["basic_return"].add(lambda *args: returned.append(args))
+            self.awaits_confirmation = True
             try:
                 # Without `mandatory`, the broker also confirms messages that it routes to no queue.
                 channel.basic_publish(message, exchange, key, mandatory=True, timeout=TIMEOUT_S)
@@ -333,20 +391,15 @@ class RabbitMQ(Broker):
             except (NotFound, AccessRefused) as error:
                 return SendOutcome(SendStatus.REFUSED, _describe_error(error))
             except (AMQPError, OSError) as connection_error:
-                return SendOutcome(SendStatus.UNKNOWN, _describe_error(connection_error))
+                return SendOutcome(
+                    SendStatus.UNKNOWN, BLOCKED if self.is_blocked else _describe_error(connection_error)
+                )
+            finally:
+                self.awaits_confirmation = False
         if returned:
             route = f"{exchange}:{key}" if exchange and key else self.place.name
             return SendOutcome(SendStatus.REFUSED, f"No queue is bound to {route}.")
         return SendOutcome(SendStatus.CONFIRMED)
-
-    def _choose_route(self, original_key: str | None) -> tuple[str, str]:
-        """Return the exchange and the routing key."""
-        if self.place.kind == EXCHANGE:
-            exchange, _, default_key = self.place.name.partition(":")
-            return exchange, default_key if original_key is None else original_key
-        if original_key is None or original_key == self.place.name or self._may_name_queue(original_key):
-            return "", self.place.name
-        return "", original_key
 
     def _may_name_queue(self, key: str) -> bool:
         """Whether the default exchange might deliver a message with this routing key to a queue of that name."""
@@ -355,15 +408,16 @@ class RabbitMQ(Broker):
         # RabbitMQ answers for its own names, and removes line breaks from the names it is asked about.
         if key.startswith("amq.") or not key.isprintable():
             return True
-        if key not in self.is_queue_name:
-            with self._open_channel() as channel:
-                try:
-                    channel.queue_declare(key, passive=True)
-                except ChannelError as error:
-                    self.is_queue_name[key] = not isinstance(error, NotFound)
-                else:
-                    self.is_queue_name[key] = True
-        return self.is_queue_name[key]
+        with self._open_channel() as channel:
+            try:
+                channel.queue_declare(key, passive=True)
+            except AccessRefused:
+                # Since RabbitMQ 4.2.6, the question takes a permission for that name.
+                with suppress(BrokerError):
+                    return key in self.management.list_queues()
+            except ChannelError as error:
+                return not isinstance(error, NotFound)
+        return True
 
     def _check_sendable(self, message: Any) -> str:
         """Describe the content that AMQP can't carry, or return "". RabbitMQ closes the connection on such messages."""
@@ -378,11 +432,15 @@ class RabbitMQ(Broker):
         return f"Its headers have {size:,} bytes, but RabbitMQ accepts {max_size:,}." if size > max_size else ""
 
     def close(self) -> None:
-        with suppress(AMQPError, OSError):
-            self.connection.close()
+        with suppress(AMQPError, OSError, BrokerBusy):
+            if not self.is_blocked:
+                self.connection.close()
+        self.connection.collect()
 
     @contextmanager
     def _open_channel(self) -> Iterator[Any]:
+        if self.is_blocked:
+            raise BrokerBusy(BLOCKED)
         try:
             channel = self.connection.channel()
             # By default, the client decodes a body by its content encoding, and the original bytes are lost.
@@ -391,8 +449,8 @@ class RabbitMQ(Broker):
                 yield channel
             finally:
                 # The outcome is already known, so errors while closing the channel don't matter.
-                if channel.is_open and self.connection.connected:
-                    with suppress(AMQPError, OSError):
+                if channel.is_open and self.connection.connected and not self.is_blocked:
+                    with suppress(AMQPError, OSError, BrokerBusy):
                         channel.close()
         except NotFound as error:
             raise NoSuchPlace(f"{self.place.name}: {_describe_error(error)}") from None
@@ -494,6 +552,10 @@ class _Lease:
     def _leave(self) -> None:
         if self.tag:
             self.channel.basic_cancel(self.tag, nowait=True)
+
+
+def _has_long_key(message: OutgoingMessage) -> bool:
+    return len((message.routing_key or "").encode(errors="surrogatepass")) > MAX_KEY_SIZE
 
 
 def _format_cursor(last: BrokerMessage) -> str:

@@ -17,7 +17,7 @@ sent.
 def _list_common_differences(topic_kind: str) -> Iterator[str]:
     yield "Each message is sent as persistent."
     if topic_kind != EXCHANGE:
-        yield "It arrives through the default exchange, with its routing key unless another queue has that name."
+        yield "If its own exchange may also deliver it to other queues, it arrives through the default exchange."
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
@@ -55,11 +55,13 @@ RABBITMQ = Description(
         " counted. Zero is shown as unknown."
     },
     consume_risk="Messages are removed from the queue once they are stored here. The registry needs to be the"
-    " queue's only consumer, and waits while there is another one. Since RabbitMQ 4.0 quorum queues drop messages that"
-    " were returned too often: set delivery-limit to -1. A stream is copied instead, without risk.",
+    " queue's only consumer, and waits while there is another one.",
+    consume_notes={
+        QUORUM: "Since RabbitMQ 4.0, a quorum queue drops messages that were returned too often:"
+        " set delivery-limit to -1."
+    },
     look_risk="The messages are delivered to the registry and put back. They are marked as redelivered, and may"
-    " change their place in the queue. A quorum queue raises their delivery count, so a look is refused unless the"
-    " management API shows that it has no delivery-limit. Since RabbitMQ 4.0 that takes a limit of -1.",
+    " change their place in the queue. A look is refused if the queue might drop a message for it.",
     delivery_counting_kinds=(QUORUM,),
     has_management_api=True,
     has_routing_keys=True,

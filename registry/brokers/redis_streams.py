@@ -2,14 +2,14 @@
 
 import json
 import time
-from collections.abc import Generator, Set
+from collections.abc import Generator, Sequence, Set
 from datetime import UTC, datetime
 from itertools import chain
 from typing import Any
 
 import redis
 from redis.backoff import NoBackoff
-from redis.exceptions import MovedError
+from redis.exceptions import ClusterDownError, MovedError, OutOfMemoryError, ReadOnlyError, TryAgainError
 from redis.maint_notifications import MaintNotificationsConfig
 from redis.retry import Retry
 
@@ -22,6 +22,7 @@ from .base import (
     REDIS_FIELDS,
     REGISTRY_PREFIX,
     Broker,
+    BrokerBusy,
     BrokerError,
     BrokerMessage,
     Depth,
@@ -40,6 +41,7 @@ from .base import (
     get_header,
     to_text,
 )
+from .receipts import SentMessage
 from .redis_streams_description import ALL_FIELDS, BODY
 
 RAW_NAME = "redis:name:"
@@ -49,10 +51,6 @@ MAX_BATCH = 50
 """The maximum number of entries per request, because their size is unknown until they arrive."""
 MAX_PENDING = 10_000
 TIMEOUT_S = 10
-
-
-class WrongNodeError(BrokerError):
-    """The stream is on another node of the cluster."""
 
 
 class RedisStreams(LogBroker, Broker):
@@ -115,6 +113,23 @@ class RedisStreams(LogBroker, Broker):
         unread = {position for position in positions if _parse_position(position or last_id) > delivered_id}
         return unread | (positions & (pending_ids | {""}) if pending_ids else set())
 
+    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+        info = self._fetch_info()
+        first = _parse_position(info["first-entry"][0]) if info["first-entry"] else None
+        # Many consumers delete an entry with XDEL when they acknowledge it. Trimming doesn't raise this ID.
+        last_deleted = _parse_position(info.get("max-deleted-entry-id", "0-0"))
+        undeleted = [position for position, _ in messages if _parse_position(position) > last_deleted]
+        return {position for position in undeleted if first is None or _parse_position(position) < first}
+
+    def check_accepting(self) -> None:
+        """Redis refuses the ID 0-0, but only after it has checked whether it takes writes."""
+        try:
+            self.redis.xadd(self.name, {"-": "-"}, id="0-0", nomkstream=True)
+        except redis.ResponseError as error:
+            _raise_if_busy(error)
+        except redis.RedisError as connection_error:
+            raise BrokerBusy(f"Redis doesn't answer writes: {connection_error}.") from None
+
     def read_since(self, since: datetime) -> Generator[BrokerMessage]:
         if self.field == ALL_FIELDS:
             raise UnsupportedOperation("Entries that are sent as their fields carry no attempt number.")
@@ -135,6 +150,7 @@ class RedisStreams(LogBroker, Broker):
         raise BrokerError("Redis has too many keys to list its streams.")
 
     def list_readers(self) -> list[str]:
+        self._fetch_info()  # reports a stream that doesn't exist
         return [to_text(group["name"]) for group in self._call(self.redis.xinfo_groups, self.name)]
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
@@ -194,6 +210,7 @@ class RedisStreams(LogBroker, Broker):
         try:
             entry_id = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]
         except redis.ResponseError as error:
+            _raise_if_busy(error)
             return SendOutcome(SendStatus.REFUSED, _describe_error(error))
         except redis.RedisError as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
@@ -209,9 +226,9 @@ class RedisStreams(LogBroker, Broker):
     def _fetch_info(self) -> dict[str, Any]:
         try:
             info: dict[str, Any] = self._call(self.redis.xinfo_stream, self.name)
-        except (Unreachable, WrongNodeError):
-            raise
         except BrokerError as error:
+            if not str(error).startswith(("no such key", "WRONGTYPE")):
+                raise
             raise NoSuchPlace(f"There is no stream {self.name}: {error}.") from None
         return info
 
@@ -224,7 +241,7 @@ class RedisStreams(LogBroker, Broker):
         except (redis.ConnectionError, redis.TimeoutError) as connection_error:
             raise Unreachable(f"Redis is not responding: {connection_error}") from None
         except MovedError as error:
-            raise WrongNodeError(_describe_error(error)) from None
+            raise BrokerError(_describe_error(error)) from None
         except redis.RedisError as error:
             raise BrokerError(str(error)) from None
 
@@ -277,6 +294,12 @@ def _read_headers(fields: Fields) -> list[tuple[str, Value]]:
 
 def _encode(value: Value) -> bytes:
     return value if isinstance(value, bytes) else to_text(value).encode()
+
+
+def _raise_if_busy(error: redis.ResponseError) -> None:
+    is_busy = isinstance(error, OutOfMemoryError | ReadOnlyError | TryAgainError | ClusterDownError)
+    if is_busy or str(error).startswith(("BUSY", "MISCONF", "NOREPLICAS")):
+        raise BrokerBusy(f"Redis takes no writes now: {str(error).rstrip('.')}.") from None
 
 
 def _describe_error(error: redis.ResponseError) -> str:

@@ -38,6 +38,7 @@ REDIS_STREAMS = Description(
         options={"db": Option(re.compile("[0-9]{1,5}"), "Write its number, as in db=0.")},
     ),
     has_free_kinds=True,
+    has_default_user=True,
     reading_mode=Mode.CURSOR,
     counting_notes={"": "Redis also returns the first and last entry of the stream. They are not read."},
     detects_replaced_log=False,

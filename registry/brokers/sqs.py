@@ -2,10 +2,11 @@
 
 import hashlib
 import re
-from collections.abc import Callable, Iterator, Mapping, Set
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import cache
 from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit, urlunsplit
 
@@ -22,6 +23,7 @@ from .base import (
     SQS_PREFIXES,
     SQS_TRACE,
     Broker,
+    BrokerBusy,
     BrokerError,
     BrokerMessage,
     Depth,
@@ -42,7 +44,9 @@ from .base import (
     get_header,
     to_text,
 )
+from .receipts import Receipt, RouteTrace, SentMessage
 from .sqs_description import ID_HEADERS
+from .sqs_receipts import build_receipt, parse_redrive_policy
 
 LEASE_S = 120
 """How many seconds the messages stay invisible to other consumers. If committing took longer, another consumer could
@@ -72,9 +76,7 @@ class SQS(Broker):
         parts = urlsplit(place.url)
         if not (parts.username and parts.password):
             # Without a key, the client would look for this machine's credentials, although nobody asked for that.
-            raise Unreachable(
-                "SQS needs an access key and its secret. Name a key:secret, or aws:default, as credentials."
-            )
+            raise Unreachable("SQS needs an access key and its secret. Type them, or name aws:default as credentials.")
         query = parse_qs(parts.query)
         config = Config(
             # The client would repeat a request whose answer was lost, which could send the message twice.
@@ -97,17 +99,47 @@ class SQS(Broker):
             config=config,
         )
         self.name = place.name
-        self.queue: str = self._call("get_queue_url", QueueName=place.name)["QueueUrl"] if place.name else ""
+        self.owner = {"QueueOwnerAWSAccountId": query["account"][0]} if "account" in query else {}
+        self.queue = self._fetch_url(place.name) if place.name else ""
+        self.fetch_redrive_policy = cache(self._fetch_redrive_policy)
 
     def measure_depth(self, *, reads: bool = False) -> Depth:
         attribute = "ApproximateNumberOfMessages"
         response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=[attribute])
         return Depth(int(response["Attributes"][attribute]))
 
-    def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
-        attributes = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesDelayed"]
-        counts = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=attributes)["Attributes"]
-        return positions if any(map(int, counts.values())) else set()
+    def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
+        attributes = self._fetch_attributes(self.queue)
+        return [build_receipt(self.name, attributes, message) for message in messages]
+
+    def trace_route(self, message: OutgoingMessage) -> RouteTrace:
+        if arn := self.fetch_redrive_policy(self.name).get("deadLetterTargetArn"):
+            return RouteTrace(failure_places=frozenset({arn.rpartition(":")[2]}))
+        return RouteTrace()
+
+    def list_failure_origins(self) -> list[str]:
+        response = self._call("list_dead_letter_source_queues", QueueUrl=self.queue)
+        return sorted(url.rpartition("/")[2] for url in response.get("queueUrls", []))
+
+    def _fetch_url(self, name: str) -> str:
+        return str(self._call("get_queue_url", QueueName=name, **self.owner)["QueueUrl"])
+
+    def _fetch_attributes(self, url: str) -> dict[str, str]:
+        return dict(self._call("get_queue_attributes", QueueUrl=url, AttributeNames=["All"]).get("Attributes", {}))
+
+    def _fetch_redrive_policy(self, name: str) -> dict[str, Any]:
+        """Return {} if the queue has none, or if it can't be read."""
+        try:
+            return parse_redrive_policy(self._fetch_attributes(self._fetch_url(name)))
+        except BrokerError:
+            return {}
+
+    def _add_tries(self, message: BrokerMessage) -> BrokerMessage:
+        """The receive count also rises in the dead-letter queue, so only the policy knows the consumer's tries."""
+        arn = get_header(message.headers, f"{SYSTEM}DeadLetterQueueSourceArn", "DeadLetterQueueSourceArn")
+        if arn and (tries := self.fetch_redrive_policy(arn.rpartition(":")[2]).get("maxReceiveCount")):
+            return replace(message, headers=(*message.headers, (f"{SYSTEM}maxReceiveCount", str(tries))))
+        return message
 
     def list_places(self) -> list[ListedPlace]:
         urls: list[str] = []
@@ -122,7 +154,7 @@ class SQS(Broker):
     def peek(self, cursor: str, limit: int) -> PeekResult:
         raise UnsupportedOperation("SQS counts every read as a receive. Messages are consumed, or not read.")
 
-    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
+    def find_look_hazard(self) -> str:
         response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=["RedrivePolicy"])
         if response.get("Attributes", {}).get("RedrivePolicy"):
             return "This queue has a redrive policy, so SQS moves a message away that was received too often."
@@ -153,6 +185,8 @@ class SQS(Broker):
         try:
             self.client.send_message(QueueUrl=self.queue, MessageBody=body, **details)
         except ClientError as error:
+            if "Throttl" in (code := error.response["Error"].get("Code", "")):
+                raise BrokerBusy(f"SQS throttles the registry's requests ({code}).") from None
             return SendOutcome(_classify_error(error), error.response["Error"].get("Message", str(error)))
         except ParamValidationError as error:
             return SendOutcome(SendStatus.UNFIT, str(error))
@@ -189,7 +223,8 @@ class SQS(Broker):
             lease.handles += [message["ReceiptHandle"] for message in response["Messages"]]
             is_ordered = self.queue.endswith(".fifo")
             lease.messages += [
-                replace(_convert_message(message), is_ordered=is_ordered) for message in response["Messages"]
+                replace(self._add_tries(_convert_message(message)), is_ordered=is_ordered)
+                for message in response["Messages"]
             ]
 
 

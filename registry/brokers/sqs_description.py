@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 
 from .base import MESSAGE_ID, SQS_MAX_ATTRIBUTES, SQS_PREFIXES, Mode, get_header
-from .description import AWS_REGION, AddressFormat, Description, Difference, FailureRecord, Login, Resend
+from .description import AWS_REGION, AddressFormat, Description, Difference, FailureRecord, Login, Option, Resend
 
 ID_HEADERS = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
 """Headers that may contain the ID by which consumers recognize a message: SQS assigns a new ID at each send."""
@@ -14,8 +14,7 @@ def _list_differences(resend: Resend) -> Iterator[Difference]:
     room = SQS_MAX_ATTRIBUTES - sum(not name.startswith(SQS_PREFIXES) for name, _ in resend.sent_headers)
     if room < 1:
         yield Difference(
-            "There is no room for the attribute x-registry-attempt: its consumer can't report the message as processed,"
-            " and a new failure appears as another message."
+            "There is no room for the attribute x-registry-attempt: its consumer can't report the message as processed."
         )
     if room < 2 and not get_header(resend.sent_headers, *ID_HEADERS):
         yield Difference("There is no room for the attribute message-id, which carries the original ID.")
@@ -29,7 +28,7 @@ SQS = Description(
         {"https": 443, "http": 80},
         tls_scheme="https",
         path=re.compile("(/.*)?"),
-        options={"region": AWS_REGION},
+        options={"region": AWS_REGION, "account": Option(re.compile("[0-9]{12}"), "Write the 12 digits of its ID.")},
     ),
     choose_login=lambda _: Login.AWS,
     reading_mode=Mode.CONSUME,

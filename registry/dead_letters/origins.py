@@ -10,11 +10,8 @@ from dataclasses import dataclass, replace
 
 from registry.brokers import BROKERS
 from registry.dead_letters.failure_headers.hops import Hop
+from registry.dead_letters.failure_headers.retry_names import RETRY_PART, strip_retry
 
-_RETRY_PART = re.compile(
-    r"(?:^|[._-])(?:retry|retries|wait|delay|backoff|dlt|dlq)(?:[._-]?\d{1,12}(?:ms|sec|min|s|m|h)?){0,3}(?=$|[._-])",
-    re.IGNORECASE,
-)
 _LITERAL_SUBJECT = re.compile(r"[^\s*>$][^\s*>]*")
 
 
@@ -51,6 +48,9 @@ class Origin:
     """The original partition in the destination."""
     destination: Destination | None = None
     """The destination that was chosen instead of the source's topic."""
+    exchange: str = ""
+    rejected_in: str = ""
+    """See `brokers.OutgoingMessage`."""
 
 
 def choose_destination(
@@ -83,7 +83,7 @@ def is_same_consumer(group: str, consumer: str, topic: str) -> bool:
     if not consumer or not group.startswith(consumer):
         return False
     suffix = group.removeprefix(consumer)
-    return not suffix or (bool(_RETRY_PART.search(suffix)) and topic.endswith(suffix))
+    return not suffix or (bool(RETRY_PART.search(suffix)) and topic.endswith(suffix))
 
 
 def _rank(hops: Sequence[Hop], consumer: str, destination: Destination) -> tuple[bool, bool] | None:
@@ -122,16 +122,23 @@ def send_to(hops: Sequence[Hop], destination: Destination, *, conflict: str | No
 
 def compare_origin(hops: Sequence[Hop], destination: Destination) -> Origin:
     if destination.is_exchange:
-        return _compare_with_exchange(hops, destination)
+        return replace(_compare_with_exchange(hops, destination), rejected_in=_find_rejecting_queue(hops))
     if BROKERS[destination.broker_kind].has_subjects and hops and _contains_subject(destination.topic, hops[0]):
         return Origin("", routing_key=hops[0].name)
     origin = Origin(_find_conflict(hops, destination))
     own_hops = [hop for hop in hops if hop.name == destination.topic]
     if BROKERS[destination.broker_kind].has_routing_keys:
-        keys = (hop.routing_keys[0] for hop in (*own_hops, *hops) if hop.routing_keys)
-        return replace(origin, routing_key=next(keys, None))
+        origin = replace(origin, rejected_in=_find_rejecting_queue(hops))
+        for hop in (*own_hops, *hops):
+            if hop.routing_keys:
+                return replace(origin, routing_key=hop.routing_keys[0], exchange=hop.exchange or "")
+        return origin
     partitions = (hop.partition for hop in own_hops if hop.partition is not None)
     return replace(origin, partition=next(partitions, None))
+
+
+def _find_rejecting_queue(hops: Sequence[Hop]) -> str:
+    return next((hop.name for hop in hops if hop.is_rejection), "")
 
 
 def _find_conflict(hops: Sequence[Hop], destination: Destination) -> str | None:
@@ -144,10 +151,10 @@ def _find_conflict(hops: Sequence[Hop], destination: Destination) -> str | None:
             return ""
         if hop.is_expiry and not hops[0].is_expiry:
             continue
-        if not hop.is_expiry and not _RETRY_PART.search(hop.name):
+        if not hop.is_expiry and not RETRY_PART.search(hop.name):
             return hop.name
         # A name such as retry-5m says nothing about the topic.
-        if _strip_retry(hop.name):
+        if strip_retry(hop.name):
             conflict = conflict or hop.name
     return conflict
 
@@ -158,7 +165,7 @@ def _compare_with_exchange(hops: Sequence[Hop], destination: Destination) -> Ori
         if _came_through(hop, destination):
             return Origin("", routing_key=_choose_key(hop, default_key))
     for hop in hops:
-        if hop.exchange and _strip_retry(hop.exchange):
+        if hop.exchange and strip_retry(hop.exchange):
             return Origin(f"exchange {hop.exchange}")
     return Origin(_find_conflict(hops, destination))
 
@@ -181,13 +188,8 @@ def _choose_key(hop: Hop, default_key: str) -> str | None:
 def _belongs_to(name: str, topic: str, aliases: Sequence[str]) -> bool:
     if name == topic or name in aliases:
         return True
-    stem = _strip_retry(name)
-    return bool(stem) and stem in (_strip_retry(topic), *aliases)
-
-
-def _strip_retry(name: str) -> str:
-    """Return the topic that a retry topic is named after: orders for orders-retry-1000."""
-    return _RETRY_PART.sub("", name).strip("._-")
+    stem = strip_retry(name)
+    return bool(stem) and stem in (strip_retry(topic), *aliases)
 
 
 def _contains_subject(topic: str, hop: Hop) -> bool:

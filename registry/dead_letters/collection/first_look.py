@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 from django.db import transaction
@@ -12,7 +11,7 @@ from registry.brokers import BrokerError, BrokerMessage
 from registry.dead_letters import design_sync, sources
 from registry.dead_letters.collection import collecting, schema_fetching
 from registry.dead_letters.collection.reading_modes import list_modes
-from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import conventions
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
@@ -87,7 +86,7 @@ def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
     source = _lock_counted_queue(source)
     try:
         with connections.open(source.broker, source.place, source.place_kind) as client:
-            if hazard := client.find_look_hazard(partial(places.fetch_queue_settings, source.broker, source.place)):
+            if hazard := client.find_look_hazard():
                 raise Conflict(hazard, "No message was touched. Change that, or let the registry take over the queue.")
             with transaction.atomic():
                 sources.record_event("source.looked", _lock_counted_queue(source), {"at_most": MAX_MESSAGES}, by=by)

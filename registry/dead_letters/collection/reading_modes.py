@@ -20,6 +20,6 @@ def describe_risk(source: DeadLetterSource, mode: str) -> str:
     """Describe the side effects of a reading mode on the source."""
     description = BROKERS[source.broker.kind]
     if mode == Mode.CONSUME:
-        return description.consume_risk
+        return f"{description.consume_risk} {description.consume_notes.get(source.place_kind, '')}".strip()
     notes = description.counting_notes if mode == Mode.COUNTS else {}
     return f"{RISKS[Mode(mode)]} {notes.get(source.place_kind, notes.get('', ''))}".strip()

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.brokers import BrokerError, NoSuchPlace, Unreachable
 from registry.dead_letters.collection.leases import report_unexpected
-from registry.dead_letters.connecting import bindings, connections, places
+from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.content import payloads
 from registry.dead_letters.failure_headers.hops import Hop, read_hops
 from registry.dead_letters.origins import Destination, compare_origin, is_same_consumer
@@ -95,7 +95,9 @@ def _fetch_readers(route: Route, letters: QuerySet[DeadLetter]) -> list[str]:
             return []
         if route.kind != places.EXCHANGE:
             return [truncate(name, 300) for name in client.list_readers()]
-    return bindings.list_receivers(broker, route.name.partition(":")[0], _load_routing_keys(route, letters))
+    exchange = route.name.partition(":")[0]
+    receivers = connections.open_management(broker).list_receivers(exchange, _load_routing_keys(route, letters))
+    return [truncate(name, 300) for name in receivers]
 
 
 def _load_routing_keys(route: Route, letters: QuerySet[DeadLetter]) -> set[str] | None:

@@ -2,10 +2,10 @@
 
 A message may have headers of several families, such as Kafka Connect's and Spring's. Each detail is taken from the most
 informative family that has it. Anyone can write headers: they are displayed, group messages and can stop a redrive,
-but never choose its destination.
+but never add a destination.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
 from datetime import datetime
 
@@ -13,7 +13,17 @@ from registry.brokers import BROKERS
 from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
 
 from . import amqp, clouds, dotnet, kafka, others
-from .base import MAX_STACK_LENGTH, Failure, Family, HeaderFields, build_name_set, parse_time, unpack_integer
+from .base import (
+    MAX_STACK_LENGTH,
+    UNKNOWN_LIBRARY,
+    Failure,
+    Family,
+    HeaderFields,
+    build_name_set,
+    parse_count,
+    parse_time,
+    unpack_integer,
+)
 from .fingerprints import compute_group_key, normalize
 from .meanings import explain_reason
 from .stacks import find_root_error
@@ -45,27 +55,43 @@ _ERROR_FIELDS = ("error_class", "message", "stack")
 _OTHER_FIELDS = [field.name for field in fields(Failure) if field.name not in ("families", *_ERROR_FIELDS)]
 
 
-def parse(headers: Headers, own_names: Sequence[str] = ()) -> Failure:
+def parse(headers: Headers, own_names: Mapping[str, str] | None = None) -> Failure:
     """Parse the headers. Never fails, whatever they contain.
 
-    `own_names` are a team's own headers for the error's class, message and stack, and for the origin. They come first.
+    `own_names` are a team's own headers by the name of their convention. They come first.
     """
     header_fields = HeaderFields(headers)
-    failure = _parse_own(header_fields, own_names) if any(own_names) else NO_FAILURE
+    failure = _parse_own(header_fields, own_names) if own_names and any(own_names.values()) else NO_FAILURE
     for family in FAMILIES:
         if family.matches(header_fields):
-            failure = _merge(failure, family.read(header_fields), family.name)
+            failure = _merge(failure, family.read(header_fields), family.name_writer(header_fields))
     return failure
 
 
-def _parse_own(header_fields: HeaderFields, names: Sequence[str]) -> Failure:
-    class_name, message_name, stack_name, origin_name = names
-    stack = header_fields.get_text(stack_name, max_length=MAX_STACK_LENGTH)
+def _parse_own(header_fields: HeaderFields, names: Mapping[str, str]) -> Failure:
+    stack = header_fields.get_text(names["stack_header"], max_length=MAX_STACK_LENGTH)
     root = find_root_error(stack)
-    error_class = header_fields.get_text(class_name) or root.error_class
-    message = header_fields.get_text(message_name) or root.message or ("" if error_class else stack.partition("\n")[0])
-    failure = Failure(error_class=error_class, message=message, stack=stack, origin=header_fields.get_text(origin_name))
+    error_class = header_fields.get_text(names["error_class_header"]) or root.error_class
+    message = header_fields.get_text(names["error_message_header"]) or root.message
+    if not message and not error_class:
+        message = stack.partition("\n")[0]
+    failure = Failure(
+        error_class=error_class,
+        message=message,
+        stack=stack,
+        origin=header_fields.get_text(names["origin_header"]),
+        consumer=header_fields.get_text(names["consumer_header"]),
+        attempts=parse_count(header_fields.get_value(names["attempts_header"])),
+        died_at=parse_time(_drop_fraction(header_fields.get_text(names["failed_at_header"]))),
+        event_type=header_fields.get_text(names["event_type_header"]),
+    )
     return failure if failure == NO_FAILURE else replace(failure, families=("the source's conventions",))
+
+
+def _drop_fraction(time_text: str) -> str:
+    """Python writes seconds since 1970 with a fraction."""
+    seconds = time_text.partition(".")[0]
+    return seconds if len(seconds) > 8 and seconds.isdecimal() else time_text
 
 
 def strip(headers: Headers, broker_kind: str, own_names: Sequence[str] = ()) -> Headers:

@@ -37,7 +37,7 @@ def _parse_rabbitmq(fields: HeaderFields) -> Failure:
         # Each entry has the time of its first failure there, so the newest entry is the best estimate of the last
         # failure.
         died_at=max(filter(None, times), default=None),
-        attempts=_count_attempts(entries),
+        attempts=_count_task_attempts(fields) or _count_attempts(entries),
         route=_describe_route(last),
     )
 
@@ -47,6 +47,14 @@ def _describe_route(entry: dict[str, Value]) -> str:
     keys = entry.get("routing-keys")
     key_text = join_parts(*map(clean_text, keys[:MAX_KEYS] if isinstance(keys, list) else [keys]))
     return join_parts(exchange_name and f"exchange {exchange_name}", key_text and f"routing key {key_text}")
+
+
+def _count_task_attempts(fields: HeaderFields) -> int | None:
+    """Each retry of a Celery task is a new message, so RabbitMQ only counts the last."""
+    retries = parse_count(fields.get_value("retries"))
+    if retries and fields.get_text("task"):
+        return parse_count(retries + 1)
+    return None
 
 
 def _count_attempts(entries: Sequence[dict[str, Value]]) -> int | None:

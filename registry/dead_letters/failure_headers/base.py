@@ -15,6 +15,7 @@ MAX_HEADERS = 2_000
 """The maximum number of headers that are parsed, counted from the last one. Earlier ones are stored, but not parsed."""
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 LATEST_S = 253_402_300_799
+UNKNOWN_LIBRARY = "the consumer's own headers"
 WRAPPERS = (
     *("ListenerExecutionFailedException", "TimestampedException", "CompletionException", "ExecutionException"),
     *("AggregateException", "TargetInvocationException"),
@@ -101,6 +102,13 @@ class Family:
     read: Callable[[HeaderFields], Failure]
     identifying_names: tuple[str, ...] = ()
     """The names that identify the family, if it shares others. By default, all names it owns."""
+    unique_names: tuple[str, ...] = ()
+    """If hand-made code writes the identifying names too, those that only this library writes."""
+
+    def name_writer(self, fields: HeaderFields) -> str:
+        if self.unique_names and fields.names.isdisjoint(self.unique_names):
+            return UNKNOWN_LIBRARY
+        return self.name
 
     def matches(self, fields: HeaderFields) -> bool:
         identifying_names = build_name_set(self.identifying_names or self.owned_names)

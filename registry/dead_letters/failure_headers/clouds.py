@@ -10,12 +10,11 @@ MAX_DATA = 8_000
 
 
 def _parse_sqs(fields: HeaderFields) -> Failure:
-    """SQS doesn't record a reason. If it didn't move the message itself, only the registry has received it."""
+    """SQS doesn't record a reason. Its receive count includes each look at the dead-letter queue."""
     source = fields.get_text("DeadLetterQueueSourceArn", "sqs:DeadLetterQueueSourceArn")
-    receive_count = parse_count(fields.get_value("ApproximateReceiveCount", "sqs:ApproximateReceiveCount"))
     return Failure(
         origin=source.rpartition(":")[2],
-        attempts=receive_count - 1 if receive_count and source else None,
+        attempts=parse_count(fields.get_value("sqs:maxReceiveCount")),
         # By SQS's own clock. SQS doesn't record when it moved a message.
         sent_at=fields.get_time("sqs:SentTimestamp", "SentTimestamp"),
     )

@@ -27,6 +27,8 @@ class Hop:
     """The NATS stream that contains the subject."""
     is_expiry: bool = False
     """Whether the message expired there, which is often only the delay before a retry."""
+    is_rejection: bool = False
+    """Whether RabbitMQ itself moved the message out of this queue, for another reason."""
 
 
 def _strip_host(address: str) -> str:
@@ -133,6 +135,7 @@ def _read_failure_entry(entry: dict[str, Value]) -> Hop:
         exchange=None if exchange is None else clean_text(exchange),
         routing_keys=tuple(map(to_text, keys)) if isinstance(keys, list) else (),
         is_expiry=clean_text(entry.get("reason")) == "expired",
+        is_rejection=clean_text(entry.get("reason")) != "expired",
     )
 
 

@@ -19,6 +19,7 @@ from .base import (
     parse_time,
     unwrap_error_class,
 )
+from .retry_names import strip_topic_suffix
 
 CONNECT = "__connect.errors."
 STREAMS = "__streams.errors."
@@ -89,7 +90,9 @@ def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_er
         origin=fields.get_text(f"{original}topic"),
         attempts=_count_attempts(fields),
         stack=fields.get_text(f"{prefix}stacktrace", max_length=MAX_STACK_LENGTH),
-        consumer=fields.get_text(f"{original}consumer-group"),
+        consumer=strip_topic_suffix(
+            fields.get_text(f"{original}consumer-group"), fields.get_text(f"{original}topic", f"{RETRY}topic")
+        ),
         origin_position=_read_position(fields, original),
         sent_at=_read_time(fields, "retry_topic-original-timestamp") or _read_time(fields, f"{original}timestamp"),
     )
@@ -178,5 +181,6 @@ FAMILIES = (
         ),
         _parse_cloud_stream,
         identifying_names=("x-original-topic", "x-exception-fqcn"),
+        unique_names=("x-exception-fqcn", "x-original-timestamp-type"),
     ),
 )

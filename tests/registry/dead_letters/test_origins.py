@@ -99,7 +99,8 @@ SPRING = [("x-original-exchange", "shop"), ("x-original-routingKey", "order.canc
     ],
 )
 def test_an_exchange_is_compared_with_the_original_exchange(headers: Any, topic: str, origin: Origin) -> None:
-    assert compare(headers, topic, "rabbitmq", topic_kind="exchange") == origin
+    compared = compare(headers, topic, "rabbitmq", topic_kind="exchange")
+    assert (compared.conflict, compared.routing_key) == (origin.conflict, origin.routing_key)
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,90 @@
+"""Tells from the counts of a RabbitMQ queue whether its consumer has acknowledged messages.
+
+An empty queue isn't enough: it may have been purged, or deleted and declared again. So its count of acknowledgements
+has to have risen by the number of messages too. The count before sending takes the place of a message's position.
+"""
+
+import zlib
+from bisect import bisect_left
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+
+from .base import BrokerError
+from .rabbitmq_description import CLASSIC
+from .rabbitmq_management import Management
+from .receipts import ACKNOWLEDGED, TOO_EARLY, Evidence, Receipt, SentMessage
+
+MAX_QUEUES = 8
+QUORUM_DELAY = timedelta(seconds=10)
+"""A quorum queue reports its length every five seconds."""
+NO_COUNTS = "RabbitMQ only reports acknowledgements through its management API."
+
+
+def record_counts(management: Management, queues: Sequence[str]) -> str:
+    """Return the position of a message that is about to be sent to these queues."""
+    counts = []
+    for queue in queues[:MAX_QUEUES]:
+        with suppress(BrokerError):
+            counts.append(f"{_abbreviate(queue)}{management.count_acknowledgements(queue)}")
+    return " ".join(counts)
+
+
+@dataclass(frozen=True, slots=True)
+class QueueState:
+    name: str
+    ready_count: int
+    consumer_count: int
+    management: Management
+
+    def build_receipts(self, messages: Sequence[SentMessage]) -> list[Receipt]:
+        counts_before = [self._parse_count(message.position) for message in messages]
+        known_counts = sorted(count for count in counts_before if count is not None)
+        receipts = []
+        for message, count_before in zip(messages, counts_before, strict=True):
+            if count_before is None:
+                receipts.append(self._judge_without_counts("There is no count from when it was sent."))
+                continue
+            sent_since = len(known_counts) - bisect_left(known_counts, count_before)
+            try:
+                receipts.append(self._judge(message, count_before, sent_since))
+            except BrokerError as error:
+                receipts.append(self._judge_without_counts(str(error)))
+        return receipts
+
+    def _judge_without_counts(self, reason: str) -> Receipt:
+        if self.ready_count:
+            return self._describe_backlog()
+        return Receipt(Evidence.UNTRACEABLE, f"{NO_COUNTS} {reason}")
+
+    def _judge(self, message: SentMessage, count_before: int, sent_since: int) -> Receipt:
+        acknowledged_since = self.management.count_acknowledgements(self.name) - count_before
+        if acknowledged_since < 0:
+            return Receipt(Evidence.GONE, f"{self.name} was deleted or RabbitMQ was restarted after it was sent.")
+        if self.ready_count:
+            return self._describe_backlog()
+        is_empty = not self.management.count_messages(self.name)
+        if acknowledged_since < sent_since and is_empty:
+            return Receipt(Evidence.MISSING, f"It has left {self.name}, but RabbitMQ has counted no acknowledgement.")
+        if acknowledged_since < sent_since:
+            return Receipt(Evidence.WAITING, f"The consumer of {self.name} has received it, but not acknowledged it.")
+        if not is_empty:
+            return Receipt(Evidence.UNTRACEABLE, f"The consumer of {self.name} holds messages, and it may be one.")
+        is_classic = self.management.fetch_queue(self.name).get("type") == CLASSIC
+        if is_classic or datetime.now(UTC) > message.sent_at + QUORUM_DELAY:
+            return ACKNOWLEDGED
+        return TOO_EARLY
+
+    def _describe_backlog(self) -> Receipt:
+        if self.consumer_count:
+            return Receipt(Evidence.WAITING, f"Messages still wait in {self.name}, and it may be one of them.")
+        return Receipt(Evidence.WAITING, f"Messages still wait in {self.name}, which has no consumer.")
+
+    def _parse_count(self, position: str) -> int | None:
+        count = position.partition(_abbreviate(self.name))[2].partition(" ")[0]
+        return int(count) if count else None
+
+
+def _abbreviate(queue: str) -> str:
+    return f"{zlib.crc32(queue.encode(errors='replace')):08x}="

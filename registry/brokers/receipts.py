@@ -1,0 +1,49 @@
+"""What a broker knows about a message that is sent: where it goes, and whether its consumer has acknowledged it."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import Enum, auto
+from typing import NamedTuple
+
+
+class Evidence(Enum):
+    """Ordered from the best to the worst."""
+
+    ACKNOWLEDGED = auto()
+    UNTRACEABLE = auto()
+    """The broker can't tell, and nothing shows that the message still waits."""
+    TOO_EARLY = auto()
+    """The broker's counts don't include the message yet."""
+    MISSING = auto()
+    """The message has left its queue, but no acknowledgement is counted yet. It may have failed again."""
+    WAITING = auto()
+    GONE = auto()
+    """The broker will never tell: it has deleted the message, its queue, or its counts."""
+
+
+class Receipt(NamedTuple):
+    evidence: Evidence
+    note: str = ""
+    """Why the message doesn't count as acknowledged."""
+
+
+class SentMessage(NamedTuple):
+    position: str
+    """See `SendOutcome.position`. Empty if a person said that the message arrived."""
+    sent_at: datetime
+
+
+ACKNOWLEDGED = Receipt(Evidence.ACKNOWLEDGED)
+TOO_EARLY = Receipt(Evidence.TOO_EARLY, "The broker's counts don't include it yet.")
+
+
+@dataclass(frozen=True, slots=True)
+class RouteTrace:
+    """The way of a message to its consumer, and on from there if it fails."""
+
+    arrival: str = ""
+    """The exchange and the routing key that the consumer sees."""
+    change: str = ""
+    """How the route differs from the original one, in a way that may send a later try or failure elsewhere."""
+    failure_places: frozenset[str] | None = None
+    """The queues to which the broker would move the message if it failed. None if the broker can't tell."""
