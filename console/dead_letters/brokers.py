@@ -54,7 +54,7 @@ def _test_connection(broker: Broker, request: PageRequest, by: Person) -> dict[s
 def _try_save(form: BrokerForm, broker: Broker | None, by: Person) -> Broker | None:
     """Save the form and return the broker. If it is refused, add the problems to the fields and return None."""
     try:
-        return connections.save(**form.cleaned_data, broker=broker, by=by)
+        return connections.save(**form.to_arguments(), broker=broker, by=by)
     except Invalid as error:
         add_form_errors(form, error)
         return None

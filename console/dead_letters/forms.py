@@ -1,5 +1,6 @@
 """Forms for brokers and sources of dead letters."""
 
+import re
 from typing import Any
 
 from django import forms
@@ -7,6 +8,7 @@ from django.conf import settings
 from django.http import QueryDict
 
 from console.forms import SLUG_HELP
+from console.numbers import parse_number
 from registry.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment
@@ -15,7 +17,7 @@ KINDS_HELP = (
     "RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name is not “body”."
     " Leave empty for other brokers."
 )
-SECURITY_FIELDS = ("authority", "client_certificate", "client_key", "token_url", "token_scope")
+SECURITY_FIELDS = ("credentials", "authority", "client_certificate", "client_key", "token_url", "token_scope")
 LIST_FIELDS = ("masked", "searchable")
 RARE_FIELDS = ("searchable", "returns_within_seconds", "unknown_policy", "partitioner")
 POLICIES = (("", "As in the design"), *DeadLetterSource.UnknownPolicy.choices)
@@ -33,6 +35,14 @@ def build_kind_field(broker: Broker, kinds: tuple[str, ...]) -> forms.Field | No
 
 def read_line(posted: QueryDict, name: str) -> str:
     return " ".join(posted.get(name, "").split())
+
+
+def read_rate(posted: QueryDict) -> int | None:
+    """Return None if no rate was typed, and 0 if it is no number. It may have separators of thousands."""
+    text = re.sub(r"(?<=\d)[ ,.'](?=\d{3}$)", "", read_line(posted, "rate_per_minute"))
+    if not text:
+        return None
+    return parse_number(text) or 0
 
 
 def _build_code_field(label: str, help_text: str = "", *, max_length: int = 300) -> forms.CharField:
@@ -54,10 +64,18 @@ class BrokerForm(forms.Form):
         help_text="Without user and password, such as amqps://rabbit.example.com:5671/orders.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
+    username = _build_code_field("User name", "For SQS, the access key.")
+    password = forms.CharField(
+        required=False,
+        strip=False,
+        help_text="It is stored encrypted.",
+        widget=forms.PasswordInput(attrs={"autocomplete": "new-password"}),
+    )
+    removes_password = forms.BooleanField(required=False, label="Remove the stored password")
     credentials = _build_code_field(
         "Credentials",
-        f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:{settings.BROKER_SECRETS}/…"
-        " The registry doesn't store passwords. For SQS and MSK, aws:default uses the registry's own AWS role.",
+        f"Instead of a typed password, where user:password is stored: env:{VARIABLE_PREFIX}… or"
+        f" file:{settings.BROKER_SECRETS}/… For SQS and MSK, aws:default uses the registry's own AWS role.",
     )
     authority = _build_code_field("Authority", "The PEM file of a private authority: file:/…")
     client_certificate = _build_code_field("Client certificate", "A PEM file: file:/…")
@@ -70,7 +88,8 @@ class BrokerForm(forms.Form):
     token_scope = _build_code_field("Token scope")
     management_url = _build_code_field(
         "Management API",
-        "For RabbitMQ, to list queues and bindings, such as https://rabbit.example.com:15671. It gets the credentials.",
+        "For RabbitMQ, such as https://rabbit.example.com:15671. It lists queues, and shows whether retried messages"
+        " were processed. It gets the same password.",
         max_length=500,
     )
     schema_registry_url = _build_code_field(
@@ -85,10 +104,21 @@ class BrokerForm(forms.Form):
 
     def __init__(self, *args: Any, broker: Broker | None = None, **kwargs: Any) -> None:
         if broker:
-            kwargs["initial"] = {name: getattr(broker, name) for name in self.declared_fields}
+            kwargs["initial"] = {name: getattr(broker, name, None) for name in self.declared_fields}
         super().__init__(*args, **kwargs)
         for name in ("slug", "environment", "kind"):
             self.fields[name].disabled = broker is not None
+        if broker and broker.sealed_password:
+            self.fields["password"].help_text = "Leave it empty to keep the stored one. Another host needs it again."
+        else:
+            del self.fields["removes_password"]
+
+    def to_arguments(self) -> dict[str, Any]:
+        """Return the values as the service expects them."""
+        arguments = self.cleaned_data | {"password": self.cleaned_data["password"] or None}
+        if arguments.pop("removes_password", False):
+            arguments |= {"username": "", "password": ""}
+        return arguments
 
     @property
     def main_fields(self) -> list[forms.BoundField]:
@@ -130,7 +160,7 @@ class SourceSettingsForm(forms.Form):
     returns_within_seconds = forms.IntegerField(
         initial=600,
         label="Back within",
-        help_text="Messages that don't fail again within this time are presumed processed.",
+        help_text="A retried message is done if it doesn't fail again within this time after its acknowledgement.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
     partitioner = forms.ChoiceField(

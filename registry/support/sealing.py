@@ -12,6 +12,7 @@ from django.conf import settings
 
 NONCE_BYTES = 12
 LETTERS = "letters"
+BROKERS = "brokers"
 WEBHOOKS = "webhooks"
 ACCOUNTS = "accounts"
 SOURCES = "followed sources"

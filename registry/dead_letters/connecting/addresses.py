@@ -57,7 +57,8 @@ def parse(kind: str, url: str) -> Address:
         raise InvalidAddress("is not an address", fix) from None
     if "@" in hosts:
         raise InvalidAddress(
-            "contains a password", "Store the password in a variable or file, and enter that under credentials."
+            "contains a password",
+            "Enter the user and the password in their own fields, or name their place under credentials.",
         )
     if parts.scheme == SOCKET and description.socket_address:
         address_format = description.socket_address

@@ -10,7 +10,7 @@ from urllib.parse import quote_plus, urlencode
 
 from registry.brokers import Unreachable
 from registry.brokers.description import Login
-from registry.dead_letters.connecting import broker_networks, broker_secrets
+from registry.dead_letters.connecting import broker_networks, broker_secrets, typed_logins
 from registry.models import Broker
 from registry.outgoing import outgoing_http
 from registry.services.validation import truncate
@@ -38,7 +38,7 @@ _cache: dict[tuple[str, ...], tuple[Credentials, float]] = {}
 def load(broker: Broker, login: Login) -> Credentials:
     """Raises BrokerError."""
     uses_chain = login is Login.AWS and broker.credentials.startswith(AWS_PREFIX)
-    secret = "" if uses_chain else broker_secrets.read_secret(broker.credentials)
+    secret = "" if uses_chain else read_secret(broker)
     if login is Login.OAUTH and not secret:
         raise Unreachable("OAUTHBEARER needs credentials: client:secret for a token endpoint, or else a token.")
     if login is Login.OAUTH and not broker.token_url:
@@ -51,6 +51,13 @@ def load(broker: Broker, login: Login) -> Credentials:
         credentials, reuse_s = _resolve_aws_chain(broker) if uses_chain else _request_token(broker, secret)
         _cache[key] = (credentials, time.monotonic() + reuse_s)
     return credentials
+
+
+def read_secret(broker: Broker) -> str:
+    """Raises Unreachable."""
+    if broker.sealed_password:
+        return typed_logins.read_login(broker)
+    return broker_secrets.read_secret(broker.credentials)
 
 
 def forget(broker: Broker) -> None:

@@ -1,13 +1,15 @@
-"""Manages broker connections. Administrators define them, the operator's settings limit the networks, and passwords are
-stored elsewhere.
-"""
+"""Manages broker connections. Administrators define them, and the operator's settings limit the networks."""
 
+import json
 import logging
 import re
+import time
 from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from functools import partial
+from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote, unquote
 
@@ -18,9 +20,18 @@ from django.utils import timezone
 from registry import brokers
 from registry.access import permissions
 from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable, UnsupportedOperation
+from registry.brokers.base import refuse_management
 from registry.brokers.description import InvalidAddress, Login
+from registry.brokers.rabbitmq_management import WRONG_ANSWER, Management
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.connecting import addresses, broker_logins, broker_networks, broker_secrets, tls_diagnosis
+from registry.dead_letters.connecting import (
+    addresses,
+    broker_logins,
+    broker_networks,
+    broker_secrets,
+    tls_diagnosis,
+    typed_logins,
+)
 from registry.dead_letters.connecting.addresses import Address, Endpoint
 from registry.dead_letters.connecting.broker_logins import AWS_PREFIX
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
@@ -32,6 +43,8 @@ from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 
+MAX_MANAGEMENT_SIZE = 20_000_000
+MANAGEMENT_TIMEOUT_S = 10
 AWS_PROFILE = re.compile(AWS_PREFIX + r"[\w.@+-]{1,100}", re.ASCII)
 
 
@@ -42,6 +55,8 @@ def save(
     environment: Environment,
     kind: str,
     url: str,
+    username: str | None = None,
+    password: str | None = None,
     credentials: str = "",
     authority: str = "",
     client_certificate: str = "",
@@ -55,14 +70,20 @@ def save(
     by: Person,
     broker: Broker | None = None,
 ) -> Broker:
-    """Define a broker, or change it. Its name, environment and kind can't be changed."""
+    """Define a broker, or change it. Its name, environment and kind can't be changed.
+
+    None keeps the typed user name or password. `credentials` replace both.
+    """
     permissions.require_broker_editor(by)
     validator = Validator()
     row = Broker.objects.select_for_update(no_key=True).get(pk=broker.pk) if broker else None
     slug, kind = (row.slug, row.kind) if row else (validator.clean_slug("slug", slug), kind)
     if kind not in Broker.Kind.values:
         validator.add_error("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
+    if username is None:
+        username = row.username if row else ""
     fields = {
+        "username": "" if credentials else validator.clean_line("username", username, max_length=300, required=False),
         "url": _validate_url(validator, kind, url),
         "credentials": _validate_credentials(validator, credentials),
         "authority": broker_secrets.validate_file(validator, "authority", authority),
@@ -78,6 +99,7 @@ def save(
         "is_active": is_active,
     }
     _validate_login(validator, kind, fields)
+    fields["sealed_password"] = typed_logins.seal_password(validator, password, fields, row)
     if row is None and Broker.objects.filter(slug=slug, environment=environment).exists():
         validator.add_error(
             "slug", f"already exists in {environment.name}", "Change that broker, or choose another name."
@@ -97,7 +119,8 @@ def save(
             refreshing.decode_again(row.sources.all())
         row.schemas.filter(due_at__isnull=False).update(due_at=timezone.now())
     if before != fields:
-        event_data = {"before": before, "after": fields, "kind": kind}
+        is_password_changed = before.pop("sealed_password", "") != fields.pop("sealed_password")
+        event_data = {"before": before, "after": fields, "kind": kind, "password_changed": is_password_changed}
         subject = f"broker/{row.environment.slug}/{slug}"
         events.record("broker.changed" if before else "broker.added", by=by, subject=subject, data=event_data)
     return row
@@ -124,7 +147,7 @@ def open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]:
     try:
         url = _build_url(broker, address, credentials.secret)
         with broker_secrets.open_tls(broker) as tls:
-            client = _connect(broker, Place(url, name, kind, tls, credentials.token))
+            client = _connect(broker, Place(url, name, kind, tls, credentials.token, partial(_ask_management, broker)))
             try:
                 yield client
             finally:
@@ -149,26 +172,44 @@ def _connect(broker: Broker, place: Place) -> brokers.Broker:
 
 def get_from_schema_registry(broker: Broker, path: str, max_size: int, ends_at: float) -> outgoing_http.Response:
     """Send a request to the broker's schema registry, which must be in BROKER_NETWORKS too. Raises BrokerError."""
-    return _get(broker, broker.schema_registry_url + path, broker.schema_registry_credentials, max_size, ends_at)
+    secret = broker_secrets.read_secret(broker.schema_registry_credentials)
+    return _get(broker, broker.schema_registry_url + path, secret, max_size, ends_at)
 
 
-def get_from_management(broker: Broker, path: str, max_size: int, ends_at: float) -> outgoing_http.Response | None:
-    """Send a request to RabbitMQ's management API, with the virtual host in place of {vhost}. Return None if the
-    broker has neither its address nor its port. Raises BrokerError.
-    """
+def open_management(broker: Broker) -> Management:
+    return Management(partial(_ask_management, broker))
+
+
+def _ask_management(broker: Broker, path: str) -> Any:
+    """Return the JSON of RabbitMQ's management API, with the virtual host in place of {vhost}. Raises BrokerError."""
     address = _parse_address(broker)
     url = broker.management_url.removesuffix("/api")
     if not url and "management" in address.options:
         endpoint = Endpoint(address.endpoints[0].host, int(address.options["management"]))
         url = f"{'https' if address.is_tls else 'http'}://{endpoint}"
     if not url:
-        return None
+        refuse_management(path)
     path = path.replace("{vhost}", quote(unquote(address.path[1:]) or "/", safe=""))
-    return _get(broker, url + path, broker.credentials, max_size, ends_at)
+    response = _get(
+        broker,
+        url + path,
+        broker_logins.read_secret(broker),
+        MAX_MANAGEMENT_SIZE,
+        time.monotonic() + MANAGEMENT_TIMEOUT_S,
+    )
+    if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+        lacks_tag = b"Not management user" in response.body
+        fix = "It needs the tag management." if lacks_tag else "Check its name, password and virtual hosts."
+        raise BrokerError(f"RabbitMQ's management API refuses the broker's user. {fix}")
+    if response.status != HTTPStatus.OK:
+        raise BrokerError(f"RabbitMQ's management API answers with status {response.status}.")
+    try:
+        return json.loads(response.body)
+    except (ValueError, RecursionError):
+        raise BrokerError(WRONG_ANSWER) from None
 
 
-def _get(broker: Broker, url: str, credentials: str, max_size: int, ends_at: float) -> outgoing_http.Response:
-    secret = broker_secrets.read_secret(credentials)
+def _get(broker: Broker, url: str, secret: str, max_size: int, ends_at: float) -> outgoing_http.Response:
     headers = {"Accept": "application/vnd.schemaregistry.v1+json, application/json, */*"}
     if secret:
         is_login = ":" in secret
@@ -201,7 +242,7 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
             if not place:
                 with suppress(UnsupportedOperation):
                     client.list_places()  # Some clients only log in with their first request.
-                return ConnectionTest(True, "The broker responds.")
+                return _check_management(broker)
             count = client.measure_depth().messages
             if count is None:
                 return ConnectionTest(
@@ -214,6 +255,15 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
     except BrokerError as error:
         return ConnectionTest(False, str(error))
     return ConnectionTest(True, f"The broker responds: {count:,} {'message' if count == 1 else 'messages'} in {place}.")
+
+
+def _check_management(broker: Broker) -> ConnectionTest:
+    try:
+        with suppress(UnsupportedOperation):
+            open_management(broker).list_exchanges()
+    except BrokerError as error:
+        return ConnectionTest(False, f"The broker responds, but its management API doesn't. {error}")
+    return ConnectionTest(True, "The broker responds.")
 
 
 def list_missing_networks(broker: Broker) -> list[str]:

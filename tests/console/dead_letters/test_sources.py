@@ -65,9 +65,7 @@ def test_administrator_creates_and_edits_brokers(production: Environment, browse
     }
     with_password = client.post(reverse("broker-new"), form_data)
     assert with_password.status_code == 422
-    assert "Contains a password. Store the password in a variable or file, and enter that under credentials." in text(
-        with_password
-    )
+    assert "Contains a password. Enter the user and the password in their own fields" in text(with_password)
     saved = client.post(reverse("broker-new"), form_data | {"url": configured.REDIS_URL} | ACTIVE, follow=True)
     assert "valkey-main in Production is saved." in text(saved) and "Pick a dead-letter queue" in text(saved)
     broker = Broker.objects.get()
