@@ -10,6 +10,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.dead_letters.retry_dialog import get_dialog_url
 from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -27,9 +28,27 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
 
     class Meta:
         model = DeadLetterSource
-        fields = ("error_message_header", "error_class_header", "stack_header", "origin_header", "id_header")
-        labels = dict(zip(fields, ("Error", "Error class", "Stack", "Origin", "ID"), strict=True))
-        help_texts = {"origin_header": "The topic or queue in which it failed.", "id_header": "If it has no other."}
+        labels = {
+            "error_message_header": "Error",
+            "error_class_header": "Error class",
+            "stack_header": "Stack",
+            "origin_header": "Origin",
+            "consumer_header": "Consumer",
+            "attempts_header": "Tries",
+            "failed_at_header": "Time of the failure",
+            "event_type_header": "Event type",
+            "id_header": "ID",
+            "original_message_field": "Original message",
+            "is_original_base64": "It is in Base64",
+            "original_key_field": "Original key",
+            "original_headers_field": "Original headers",
+        }
+        fields = tuple(labels)
+        help_texts = {
+            "origin_header": "The topic or queue in which it failed.",
+            "id_header": "If it has no other.",
+            "original_message_field": "If a dead letter is an envelope. A retry then sends only this field.",
+        }
 
     def clean_removed_headers(self) -> list[str]:
         self.instance.removed_headers = self.cleaned_data["removed_headers"].replace(",", " ").split()
@@ -44,8 +63,12 @@ def edit(request: PageRequest, source: int) -> HttpResponse:
     permissions.require_source_keeper(by, letter_source.owner)
     initial = {"removed_headers": ", ".join(letter_source.removed_headers)}
     form = ConventionsForm(request.POST or None, instance=copy(letter_source), initial=initial)
+    may_read = permissions.may_read_messages(by, source)
+    wants_suggestions = may_read and "suggest" in (request.POST or request.GET)
+    if wants_suggestions:
+        form = _fill_in_suggestions(form, letter_source)
     error_status = 422
-    if form.is_valid() and "preview" not in request.POST:
+    if form.is_valid() and "preview" not in request.POST and not wants_suggestions:
         try:
             sources.change_conventions(letter_source, **form.cleaned_data, by=by)
         except (Invalid, Conflict) as error:
@@ -55,9 +78,26 @@ def edit(request: PageRequest, source: int) -> HttpResponse:
             error_status = 403
         else:
             messages.success(request, "Saved. Stored messages are read again within seconds.")
-            return redirect("source-conventions", source)
-    may_read = permissions.may_read_messages(by, source)
+            return redirect(get_dialog_url(request) or request.path)
     preview = contents.preview(form.instance, parse_number(request.POST.get("preview", "")) or 0) if may_read else None
-    context = {"source": letter_source, "form": form, "may_read": may_read, "preview": preview}
+    context = {
+        "source": letter_source,
+        "form": form,
+        "may_read": may_read,
+        "preview": preview,
+        "is_suggested": wants_suggestions,
+    }
+    if preview:
+        context["suggestions"] = {
+            form[name].label: path for name, path in preview.suggestions.items() if path is not True
+        }
     status = error_status if form.errors and not request.htmx else 200
     return render(request, "console/dead_letters/sources/conventions.html", context, status=status)
+
+
+def _fill_in_suggestions(form: ConventionsForm, source: DeadLetterSource) -> ConventionsForm:
+    """Return the form with suggestions in its empty fields."""
+    form.full_clean()
+    preview = contents.preview(form.instance, 0)
+    values = {field.name: field.value() for field in form}
+    return ConventionsForm(values | (preview.suggestions if preview else {}), instance=copy(source))

@@ -136,7 +136,7 @@ class SourceSettingsEntry(Entry):
     unknown_policy: Annotated[str, one_of(("", *Policy.values))] = ""
     """What happens after an uncertain delivery. Empty to follow the design."""
     returns_within_seconds: int = 600
-    """A redriven message that doesn't fail again within this time is presumed processed."""
+    """A retried message counts as processed if it doesn't fail again within this time after its acknowledgement."""
     origin_aliases: Names = []
     """Other topics, queues and exchanges whose failed messages belong to the topic."""
     destinations: Annotated[list[DestinationEntry], AfterValidator(_sort_destinations)] = []
@@ -153,6 +153,22 @@ class SourceSettingsEntry(Entry):
     """The header or field with the topic or queue in which the message failed."""
     id_header: str = ""
     """The header or field with the ID of a message that has no other."""
+    consumer_header: str = ""
+    """The header or field with the consumer group that failed."""
+    attempts_header: str = ""
+    """The header or field with the number of tries."""
+    failed_at_header: str = ""
+    """The header or field with the time of the failure."""
+    event_type_header: str = ""
+    """The header or field with the type of the event."""
+    original_message_field: str = ""
+    """If dead letters are envelopes: the field with the message that failed. A redrive sends only that."""
+    is_original_base64: bool = False
+    """Whether that field is in Base64."""
+    original_key_field: str = ""
+    """The header or field with the key of the message that failed."""
+    original_headers_field: str = ""
+    """The field with its headers, as an object."""
     removed_headers: Names = []
     """Further headers that a redrive doesn't send, such as a count of retries."""
     is_active: bool = True
@@ -167,7 +183,10 @@ class DeadLetterSources(Resource[DeadLetterSource]):
     key = ("environment", "broker", "place")
     address = "id"
     fixed = ("integration", "team", "environment", "broker", *PLACE_FIELDS)
-    kept_if_absent = ("destinations",)
+    kept_if_absent = (
+        *("destinations", "consumer_header", "attempts_header", "failed_at_header", "event_type_header"),
+        *("original_message_field", "is_original_base64", "original_key_field", "original_headers_field"),
+    )
     require_reader = staticmethod(permissions.require_broker_reader)
     require_writer = staticmethod(permissions.require_any_source_keeper)
     delete = staticmethod(removal.delete_source)

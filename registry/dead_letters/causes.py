@@ -84,6 +84,14 @@ def move_to_groups(source: DeadLetterSource, letters: Sequence[DeadLetter], grou
     add_to_counts(letters)
 
 
+def move_in_time(old_letters: Sequence[DeadLetter], letters: Sequence[DeadLetter]) -> None:
+    """Count messages in the hours of their corrected times."""
+    if _summarize_hours(old_letters) == _summarize_hours(letters):
+        return
+    _execute_for_rows(SUBTRACT_FROM_HOURS, _summarize_hours(old_letters))
+    _execute_for_rows(ADD_TO_HOURS, _summarize_hours(letters))
+
+
 def recount_open() -> None:
     """Correct the numbers by which causes are sorted. Changes of state don't update them."""
     for key in DeadLetterSource.objects.filter(harvested__gt=0).values_list("pk", flat=True):
@@ -147,7 +155,7 @@ def _lock_for_change(source: DeadLetterSource, by: Person) -> DeadLetterSource:
 def _refuse_during_selection(source: DeadLetterSource) -> None:
     states = (RedriveJob.State.DRAFT, RedriveJob.State.SELECTING)
     if job := source.redrives.filter(state__in=states, selector__has_key="group").first():
-        raise Conflict(f"Redrive {job.pk} has not selected its messages yet.", "Start or cancel it first.")
+        raise Conflict(f"Retry {job.pk} has not selected its messages yet.", "Start or cancel it first.")
 
 
 def _summarize_groups(letters: Sequence[DeadLetter]) -> list[tuple[int, int, int, datetime, datetime]]:

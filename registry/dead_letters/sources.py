@@ -116,7 +116,7 @@ def _move_to_design(
     if team is None:
         raise Conflict(f"{source.place} was just added to another design.", "Reload the page.")
     if locked_source.redrives.under_way().exclude(state=RedriveJob.State.DRAFT).exists():
-        raise Conflict(f"A redrive from {source.place} is under way.", "Wait until it ends, or cancel it.")
+        raise Conflict(f"A retry from {source.place} is under way.", "Wait until it ends, or cancel it.")
     _write(locked_source, {"integration": integration, "team": None, **topic_fields})
     new_masks = [*masked, *list_personal_fields(get_served_design(locked_source))]
     before = {name: getattr(locked_source, name) for name in (*REFRESHING_SETTINGS, "searchable")}
@@ -358,6 +358,8 @@ def _validate_conventions(validator: Validator, conventions: dict[str, Any], mas
     fields: dict[str, Any] = {path: validator.clean_line(path, conventions[path], required=False) for path in paths}
     if fields.get("id_header") and Mask(masked).covers(fields["id_header"]):
         validator.add_error("id_header", "is masked", "The ID identifies the message, so it can't be hidden.")
+    if "is_original_base64" in conventions:
+        fields["is_original_base64"] = bool(conventions["is_original_base64"])
     if "removed_headers" in conventions:
         fields["removed_headers"] = _validate_names(validator, "removed_headers", conventions["removed_headers"])
     return fields

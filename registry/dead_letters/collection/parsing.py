@@ -3,7 +3,7 @@
 import hashlib
 import uuid
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any, Self
@@ -11,7 +11,7 @@ from typing import Any, Self
 from registry import brokers
 from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters import decoding, failure_headers
-from registry.dead_letters.content import conventions, masking, payloads
+from registry.dead_letters.content import conventions, envelopes, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
@@ -139,7 +139,7 @@ def build_dead_letter(
         source=source,
         id_kind=id_kind,
         identity=identity,
-        ordering_key=hide_key(source, _build_ordering_key(source, _read_key(message, body, design), design), mask),
+        ordering_key=hide_key(source, build_ordering_key(source, message, payload, body, design), mask),
         moved_at=at,
         attempts=failure.attempts if failure.attempts is not None and 0 <= failure.attempts <= MAX_ATTEMPTS else None,
         schema_problem=describe_schema_problem(payload, body, design, mask),
@@ -356,12 +356,21 @@ def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, payload: P
 
 def _get_event_type(headers: Headers, body: ParsedBody, failure: Failure) -> str:
     """Return the type according to CloudEvents, or else the library that wrote the headers."""
-    return truncate(get_header(headers, *TYPE) or _get_envelope_field(body, "type") or failure.event_type, 300)
+    event_type = get_header(headers, *TYPE) or _get_envelope_field(body, "type") or failure.event_type
+    return truncate(event_type or _get_nestjs_pattern(body), 300)
+
+
+def _get_nestjs_pattern(body: ParsedBody) -> str:
+    match body.value:
+        case {"pattern": str(pattern), "data": _, **others} if others.keys() <= {"id"}:
+            return pattern
+    return ""
 
 
 def _get_masked_event_type(headers: Headers, body: ParsedBody, failure: Failure, mask: Mask) -> str:
     kind = _get_event_type(headers, body, failure)
-    return HIDDEN if kind and mask.hides(("type",)) else kind
+    field_name = "pattern" if kind == _get_nestjs_pattern(body) else "type"
+    return HIDDEN if kind and mask.hides((field_name,)) else kind
 
 
 def _get_envelope_field(body: ParsedBody, name: str) -> str:
@@ -371,10 +380,18 @@ def _get_envelope_field(body: ParsedBody, name: str) -> str:
 
 def build_key_from_body(source: DeadLetterSource, payload: PlainPayload, body: ParsedBody, design: TopicDesign) -> str:
     """Return the ordering key of a message that had none, because its body couldn't be read when it was collected."""
-    return _build_ordering_key(source, _read_designed_key(payload.headers, body, design), design)
+    return _protect_key(source, _read_designed_key(payload.headers, body, design), design)
 
 
-def _build_ordering_key(source: DeadLetterSource, clear_key: str, design: TopicDesign) -> str:
+def build_ordering_key(
+    source: DeadLetterSource, message: BrokerMessage, payload: PlainPayload, body: ParsedBody, design: TopicDesign
+) -> str:
+    if source.original_key_field and not BROKERS[source.broker.kind].has_routing_keys:
+        message = replace(message, key=envelopes.read_key(source, payload))
+    return _protect_key(source, _read_key(message, body, design), design)
+
+
+def _protect_key(source: DeadLetterSource, clear_key: str, design: TopicDesign) -> str:
     key = truncate(clear_key, MAX_KEY_LENGTH)
     is_hidden = design.hides_key or design.mask.is_opaque(key)
     return hash_key(SourceCipher(source.sealed_key), key) if key and is_hidden else key

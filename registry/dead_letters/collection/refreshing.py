@@ -9,6 +9,7 @@ from django.db import transaction
 from django.db.models import F, Func, QuerySet
 from django.utils import timezone
 
+from registry.brokers import BrokerMessage
 from registry.dead_letters import causes, failure_headers
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.parsing import TopicDesign
@@ -102,6 +103,7 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
     )
     new_groups: dict[DeadLetter, DeadLetterGroup] = {}
     has_new_keys = False
+    old_letters = [copy(letter) for letter in batch]
     for letter in batch:
         letter.source = source
         original = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
@@ -123,6 +125,7 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
         if payload:
             new_groups[letter] = parsing.build_group(letter, payload, mask)
         has_new_keys |= "ordering_key" in changes
+    causes.move_in_time(old_letters, batch)
     request_named_schemas(design)
     if has_new_keys:
         forget_example_keys(source)
@@ -150,7 +153,17 @@ def _compute_columns(
         if not key and letter.state != DeadLetter.State.PUBLISHING:
             key = parsing.build_key_from_body(letter.source, payload, body, design)
         schema_problem = parsing.describe_schema_problem(payload, body, design, mask)
+    source = letter.source
+    if source.original_key_field and letter.state != DeadLetter.State.PUBLISHING:
+        message = BrokerMessage("", original.body, original.headers, original.key)
+        key = parsing.build_ordering_key(source, message, payload, body, design)
+    failure = conventions.read_failure(source, payload, mask)
+    died_at = letter.died_at
+    if source.failed_at_header and failure.died_at and letter.state == DeadLetter.State.OPEN:
+        died_at = min(failure.died_at, letter.harvested_at)
     return {
+        "attempts": failure.attempts or letter.attempts,
+        "died_at": died_at,
         **parsing.describe_payload(letter.source, original, payload, body, mask),
         "ordering_key": parsing.hide_key(letter.source, key, mask),
         "schema_problem": schema_problem and truncate(mask.redact(schema_problem), 500),

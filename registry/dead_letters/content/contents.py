@@ -1,20 +1,26 @@
 """Shows the content of a dead letter: masked, with one value revealed, or as a download."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import Any
 
 from django.db import transaction
 from django.db.models import prefetch_related_objects
 
 from registry.access import permissions
+from registry.brokers import OutgoingMessage
 from registry.dead_letters import failure_headers
 from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.collection import parsing, refreshing
-from registry.dead_letters.content import conventions, masking, payloads
-from registry.dead_letters.content.masking import MaskedPayload
+from registry.dead_letters.content import conventions, masking, payloads, suggestions
+from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
+from registry.dead_letters.origins import Origin
+from registry.dead_letters.redrives import messages
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Person
+from registry.models.dead_letters.sources import CONVENTIONS
 from registry.services.validation import clean_remark, normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher
@@ -36,6 +42,11 @@ class Preview:
     sent_names: list[str]
     unmatched: list[str]
     """The conventions that match none of the latest messages."""
+    suggestions: dict[str, Any]
+    outgoing: MaskedPayload | None
+    """What a retry sends."""
+    obstacle: str
+    """Why a retry would skip the message."""
 
 
 def preview(source: DeadLetterSource, index: int) -> Preview | None:
@@ -47,7 +58,10 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     prefetch_related_objects(latest, "payload")
     samples = [schemas.decode(payloads.decrypt(letter, cipher=cipher)) for letter in latest]
     matched = {name.lower() for sample in samples for name, _ in conventions.add_fields(source, sample)}
-    names = (*source.error_headers, source.origin_header, source.id_header, *source.removed_headers)
+    paths = [getattr(source, name) for name in CONVENTIONS]
+    for fields in (conventions.parse_fields(sample.body) for sample in samples):
+        matched |= {path.lower() for path in paths if conventions.find_field(fields, path) is not None}
+    names = (*paths, *source.removed_headers)
     index %= len(latest)
     letter, payload = latest[index], samples[index]
     content = conventions.mask_with_failure(source, payload)
@@ -55,7 +69,33 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     message_id = content.values.redact(own_id) or letter.wire_id
     sent_names = [name for name, _ in failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers)]
     unmatched = [name for name in names if name and name.lower() not in matched]
-    return Preview(letter, index, len(latest), content, message_id, sent_names, unmatched)
+    stored = payloads.decrypt(letter, cipher=cipher)
+    outgoing, obstacle = None, ""
+    try:
+        original = messages.open_envelope(stored, schemas, sends_envelopes=False)
+        outgoing = mask_outgoing(source, stored, messages.build_original(source, original, Origin()))
+    except Conflict as error:
+        obstacle = error.message
+    suggested = suggestions.suggest(source, samples)
+    return Preview(
+        letter, index, len(latest), content, message_id, sent_names, unmatched, suggested, outgoing, obstacle
+    )
+
+
+def mask_outgoing(source: DeadLetterSource, stored: PlainPayload, message: OutgoingMessage) -> MaskedPayload:
+    """Return a message as its consumer receives it, without what the source hides in the stored one."""
+    schemas = SourceSchemas(source)
+    mask = Mask(source.masked)
+    if source.original_message_field:
+        if mask.covers(source.original_message_field):
+            return MaskedPayload(HIDDEN, "hidden")
+        # A path that begins in the envelope doesn't match in the message itself.
+        mask = Mask([*source.masked, *mask.field_names])
+    payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
+    content = masking.mask_payload(payload, mask.bind(schemas.decode(stored)))
+    if content.key or not message.key:
+        return content
+    return replace(content, key=HIDDEN if mask else masking.format_header_value(message.key))
 
 
 def decode(letter: DeadLetter) -> DecodedPayload:

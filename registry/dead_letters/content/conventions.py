@@ -15,6 +15,7 @@ from registry.dead_letters.failure_headers.base import HeaderFields
 from registry.dead_letters.failure_headers.others import DRAMATIQ_FIELDS
 from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetterSource
+from registry.models.dead_letters.sources import FAILURE_CONVENTIONS
 from registry.support import exact_json
 
 NO_MASK = Mask(())
@@ -22,8 +23,11 @@ LIBRARY_IDS = ("_watermill_message_uuid", "$.message_id")
 
 
 def read_failure(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> failure_headers.Failure:
-    headers = add_fields(source, payload, mask)
-    return failure_headers.parse(headers, (*source.error_headers, source.origin_header))
+    return parse_failure(source, add_fields(source, payload, mask))
+
+
+def parse_failure(source: DeadLetterSource, headers: Headers) -> failure_headers.Failure:
+    return failure_headers.parse(headers, {name: getattr(source, name) for name in FAILURE_CONVENTIONS})
 
 
 def read_id(source: DeadLetterSource, payload: PlainPayload) -> str:
@@ -38,8 +42,8 @@ def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> Masked
 
 def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:
     """Return the masked headers after the fields that describe the failure. Of the same name, the header counts."""
-    paths = [path for path in (*source.error_headers, source.origin_header, source.id_header) if path]
-    fields = _parse_fields(payload.body) if paths else None
+    paths = [path for name in (*FAILURE_CONVENTIONS, "id_header") if (path := getattr(source, name))]
+    fields = parse_fields(payload.body) if paths else None
     if task := parse_dramatiq_task(payload.body):
         fields, paths = task, [*paths, *DRAMATIQ_FIELDS]
     texts = {path: _format(find_field(fields, path)) for path in paths}
@@ -60,13 +64,13 @@ def find_field(fields: Any, path: str) -> Any:
 
 def parse_dramatiq_task(body: bytes) -> Any:
     """Return the fields of the body, or None if it isn't such a task."""
-    match _parse_fields(body) if b'"actor_name"' in body else None:
+    match parse_fields(body) if b'"actor_name"' in body else None:
         case {"queue_name": str(), "actor_name": str(), "message_id": str(), "options": dict()} as task:
             return task
     return None
 
 
-def _parse_fields(body: bytes) -> Any:
+def parse_fields(body: bytes) -> Any:
     try:
         return masking.parse_fields(body)
     except InvalidRecord:

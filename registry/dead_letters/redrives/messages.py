@@ -2,6 +2,7 @@
 own.
 """
 
+import json
 import secrets
 from contextlib import suppress
 from copy import copy
@@ -9,13 +10,16 @@ from dataclasses import replace
 
 from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage, get_header
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions
+from registry.dead_letters.content import conventions, envelopes
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
-from registry.dead_letters.failure_headers.hops import read_hops
+from registry.dead_letters.content.usual_names import ERROR_MEANINGS, find_meaning
+from registry.dead_letters.failure_headers.hops import Hop, read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
 from registry.models import DeadLetterSource, RedriveAttempt
 from registry.support import exact_json
+from registry.support.errors import Conflict
+from registry.support.sealing import SourceCipher
 
 ROOT = "x-registry-root"
 NUMBER = "x-registry-no"
@@ -23,6 +27,22 @@ ATTEMPT_NUMBERS = range(10**14, 10**15)
 """The range of attempt numbers: too large to guess, and short enough for the SDKs and for exact representation as a
 float.
 """
+FAILURE_MEANINGS = ERROR_MEANINGS | {
+    "origin_header",
+    "consumer_header",
+    "attempts_header",
+    "failed_at_header",
+    "position",
+}
+
+
+class ClosedEnvelope(Conflict):
+    def __init__(self, location: envelopes.Location) -> None:
+        super().__init__(
+            "It looks like an envelope around the message that failed.",
+            "Name the original message in the source's conventions, or choose to send whole envelopes.",
+        )
+        self.location = location
 
 
 def generate_attempt_number() -> int:
@@ -32,25 +52,33 @@ def generate_attempt_number() -> int:
     return secrets.choice(ATTEMPT_NUMBERS)
 
 
-def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
-    """Choose among the source's destinations by the origin in an unedited payload."""
+def find_hops(source: DeadLetterSource, payload: PlainPayload) -> list[Hop]:
+    return read_hops(_read_failure_headers(source, payload), source.broker.kind, source.origin_header)
+
+
+def _read_failure_headers(source: DeadLetterSource, payload: PlainPayload) -> Headers:
     kind = source.broker.kind
-    headers = (
-        conventions.add_fields(source, SourceSchemas(source).decode(payload))
-        if source.origin_header
-        else payload.headers
-    )
+    headers = payload.headers
+    if source.origin_header or source.consumer_header:
+        headers = conventions.add_fields(source, SourceSchemas(source).decode(payload))
     if BROKERS[kind].has_headers_in_body(source.place_kind, headers):
         # The fields about the failure are part of the body.
         with suppress(ValueError, RecursionError):
             members = exact_json.split_object(payload.body.decode())
             headers += tuple((name, exact_json.parse_at(value, 0)) for name, value in members)
+    return headers
+
+
+def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
+    """Choose among the source's destinations by the origin in an unedited payload."""
+    kind = source.broker.kind
+    headers = _read_failure_headers(source, payload)
     default = Destination(kind, source.topic, source.topic_kind, source.place, source.origin_aliases)
     others = [
         Destination(kind, row.topic, row.topic_kind, source.place, origin=row.origin, consumer=row.consumer)
         for row in source.allowed_destinations
     ]
-    consumer = failure_headers.parse(headers).consumer if others or not source.topic else ""
+    consumer = conventions.parse_failure(source, headers).consumer if others or not source.topic else ""
     hops = read_hops(headers, kind, source.origin_header)
     origin = choose_destination(hops, consumer, default, others)
     # Without a destination, its partition is still known for the one that a retry proposes.
@@ -81,6 +109,60 @@ def reset_retries(payload: PlainPayload) -> PlainPayload:
     return payload
 
 
+def open_envelope(payload: PlainPayload, schemas: SourceSchemas, *, sends_envelopes: bool) -> PlainPayload:
+    """Return the message that failed, which is the payload itself unless it is an envelope. Raises Conflict."""
+    source = schemas.source
+    decoded = schemas.decode(payload)
+    if original := envelopes.take_out(source, decoded, envelopes.get_location(source)):
+        return original
+    location = envelopes.guess_location(source, decoded) or envelopes.get_location(source)
+    if location and not sends_envelopes and not envelopes.is_as_consumed(payload.headers):
+        raise ClosedEnvelope(location)
+    return replace(payload, key=envelopes.read_key(source, decoded))
+
+
+def hash_body(source: DeadLetterSource, body: bytes, cipher: SourceCipher) -> str:
+    """Return a hash that stays the same if a consumer writes the JSON anew, and adds fields about its failure."""
+    try:
+        text = _write_without_failure(source, json.loads(body, parse_float=_parse_fraction))
+    except (ValueError, RecursionError):
+        text = body.decode("latin-1")
+    return cipher.digest(text)[:32]
+
+
+def _parse_fraction(digits: str) -> float:
+    """JavaScript writes 10.0 as 10."""
+    number = float(digits)
+    return int(number) if number.is_integer() else number
+
+
+def _write_without_failure(source: DeadLetterSource, fields: object) -> str:
+    if isinstance(fields, dict):
+        own_names = {path.partition(".")[0] for path in source.unsent_headers}
+        names = [name for name in fields.keys() - own_names if find_meaning(name) not in FAILURE_MEANINGS]
+        fields = {name: fields[name] for name in names or fields}
+    return json.dumps(fields, sort_keys=True)
+
+
+def build_original(source: DeadLetterSource, payload: PlainPayload, origin: Origin) -> OutgoingMessage:
+    """Build the message as it was before it failed."""
+    keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
+    payload = reset_retries(payload)
+    routing_key = origin.routing_key
+    if routing_key is None and payload.key and BROKERS[source.broker.kind].has_routing_keys:
+        routing_key = payload.key.decode(errors="replace")
+    return OutgoingMessage(
+        payload.body,
+        failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers),
+        payload.key,
+        routing_key=routing_key,
+        partition=origin.partition if keeps_partition else None,
+        partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
+        exchange=origin.exchange,
+        rejected_in=origin.rejected_in,
+    )
+
+
 def build_outgoing(
     payload: PlainPayload, attempt: RedriveAttempt, origin: Origin, *, deliveries: int
 ) -> OutgoingMessage:
@@ -92,16 +174,11 @@ def build_outgoing(
         (ROOT, str(letter.root_id or letter.pk)),
         (NUMBER, str(letter.redrive_count + deliveries + 1)),
     )
-    keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
-    payload = reset_retries(payload)
-    return OutgoingMessage(
-        payload.body,
-        (*failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers), *registry_headers),
-        payload.key,
-        attempt.wire_id,
+    original = build_original(source, payload, origin)
+    return replace(
+        original,
+        headers=(*original.headers, *registry_headers),
+        message_id=attempt.wire_id,
         # A broker that removes duplicates must not take a reopened message for its earlier delivery.
         deduplication_id=f"{letter.pk}.{deliveries}" if deliveries else str(letter.pk),
-        routing_key=origin.routing_key,
-        partition=origin.partition if keeps_partition else None,
-        partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
     )

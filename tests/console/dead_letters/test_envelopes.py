@@ -1,0 +1,106 @@
+"""A consumer wraps the message that failed. A retry sends the original, and recognizes it in the next envelope."""
+
+import base64
+import json
+
+import pytest
+from django.urls import reverse
+
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.content import envelopes
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.redrives import sending
+from registry.models import DeadLetterSource, RedriveItem
+from tests.console.browsing import text
+from tests.registry.dead_letters.brokers import on_call
+from tests.registry.dead_letters.brokers.on_call import founder as founder
+from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.conftest import stream as stream
+
+ORDER = {"number": 9007199254740993, "email": "jörg@example.com", "pin": 712}
+BODY = json.dumps(ORDER, ensure_ascii=False)
+ENVELOPES = {
+    "string": {"originalMessage": BODY, "error": {"message": "No price", "stack": "RangeError: No price"}},
+    "object": {"payload": ORDER, "errorMessage": "No price"},
+    "Base64": {"data": base64.b64encode(BODY.encode()).decode(), "reason": "No price"},
+    "record": {"record": {"key": "k", "value": {"type": "Buffer", "data": list(BODY.encode())}}, "error": "No price"},
+    "own name": {"order": ORDER, "metadata": {"exception": "No price"}},
+}
+
+
+@pytest.fixture
+def fail(founder, stream, settings):
+    dead = f"{stream.name}.wrapped"
+    stream.client.xgroup_create(dead, "nobody", mkstream=True)
+    queues = on_call.add_broker(founder, settings.REDIS_URL, kind="redis-streams")
+    on_call.submit(founder, queues, "pick", place=dead, team="Shop")
+
+    def add_dead_letter(envelope):
+        details = {"topic": stream.name, "consumer_group": "payment-workers", "attempts": 4, "failedAt": 1700000000.5}
+        stream.client.xadd(dead, {"body": json.dumps(envelope | details)})
+        collecting.collect_all()
+        return DeadLetterSource.objects.get()
+
+    yield add_dead_letter
+    stream.client.delete(dead)
+
+
+def accept_suggestions(browser, source, **changes):
+    page = browser.get(reverse("source-conventions", args=[source.pk]), {"suggest": 1})
+    if page.context["form"]["is_original_base64"].value():
+        changes["is_original_base64"] = "on"
+    return on_call.submit(browser, page, "conventions", **changes)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ENVELOPES)
+def test_suggested_conventions_open_the_envelope(founder, stream, fail, kind):
+    source = fail(ENVELOPES[kind])
+    assert "look like envelopes" in text(on_call.open_dialog(founder))
+    accept_suggestions(founder, source)
+    letter = source.letters.get()
+    assert (letter.message, letter.consumer, letter.attempts) == ("No price", "payment-workers", 4)
+    assert letter.died_at.year == 2023
+    assert "9007199254740993" in on_call.retry(founder)
+    sending.drive()
+    assert [message["body"] for message in stream.messages()] == [BODY]
+    fail(ENVELOPES[kind])
+    assert redriving.list_states(source) == ["returned", "open"]
+
+
+@pytest.mark.slow
+def test_envelope_is_only_sent_whole_if_a_person_chooses_that(founder, stream, fail):
+    source = fail(ENVELOPES["string"])
+    accept_suggestions(founder, source, original_message_field="")
+    assert "Nothing was sent" in text(on_call.submit(founder, on_call.open_dialog(founder), "retry", act="send"))
+    fail({"number": 2, "error": "No price"})
+    on_call.retry(founder)
+    sending.drive()
+    assert "looks like an envelope" in RedriveItem.objects.get(state="skipped").note
+    on_call.submit(founder, on_call.open_dialog(founder), "retry", act="send", sends_envelopes="on")
+    sending.drive()
+    assert ["originalMessage" in message["body"] for message in stream.messages()] == [False, True]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("masked", [["data"], ["email", "data.pin"]])
+def test_previews_of_the_original_are_masked(founder, fail, masked):
+    DeadLetterSource.objects.update(masked=masked)
+    source = fail(ENVELOPES["Base64"])
+    pages = text(accept_suggestions(founder, source)) + text(on_call.open_dialog(founder))
+    assert "What a retry sends" in pages and "What the consumer receives" in pages
+    assert "jörg" not in pages and ": 712" not in pages
+
+
+@pytest.mark.parametrize(
+    ("fields", "headers"),
+    [
+        ({"data": ORDER, "error": None}, ()),
+        ({"message": "Hello", "error": "No recipient"}, ()),
+        ({"id": 1, "customer": ORDER, "reason": "Changed her mind"}, ()),
+        ({"data": ORDER, "error": "Declined"}, (("x-death", [{"queue": "payments", "reason": "rejected"}]),)),
+    ],
+)
+def test_ordinary_message_is_no_envelope(fields, headers):
+    source = DeadLetterSource(error_class_header="", error_message_header="", stack_header="")
+    assert envelopes.guess_location(source, PlainPayload(json.dumps(fields).encode(), headers)) is None
