@@ -12,14 +12,14 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
-from console.dead_letters.forms import read_line
+from console.dead_letters.forms import read_line, read_rate
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
 from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import edits
-from registry.dead_letters.redrives import jobs, proposals, targets
+from registry.dead_letters.redrives import jobs, proposals, round_trip, targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
 from registry.dead_letters.redrives.proposals import Option, Question
 from registry.dead_letters.redrives.route import is_few
@@ -48,18 +48,26 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     questions = proposals.list_questions(letter_source, letters)
     _answer(questions, request, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
-    rate = parse_number(posted.get("rate_per_minute", "").strip())
+    rate = read_rate(posted)
     options: dict[str, Any] = {"sends_forbidden": bool(read_line(posted, "override_reason")), "rate_per_minute": rate}
     plans = make_plans(letter_source, selector, by=by, choices=choices, asks_broker=True, **options)
     ready_plans = [plan for plan in plans if plan.is_ready]
     sending = sum(plan.sending for plan in ready_plans)
     # Answering a question doesn't change this number, so that one click can answer it and send.
     seen = sending + sum(question.letters for question in questions if not question.answer)
+    targeted_letters = letters.alias(target=targets.build_expression(letter_source, choices))
+    trips = {
+        plan.topic: round_trip.check(
+            letter_source, plan, targeted_letters.filter(target=plan.topic), sends_envelopes="sends_envelopes" in posted
+        )
+        for plan in ready_plans
+    }
     problems: list[Problem] = []
     status: int = HTTPStatus.OK
     if posted.get("act") == "send":
         try:
             _require_as_seen(plans, questions, seen, posted)
+            _require_sound_trips(trips, posted)
             return redirect("redrive", _start(letter_source, selector, ready_plans, questions, posted, by).pk)
         except DomainError as error:
             problems, status = list_problems(error), get_status(error)
@@ -68,6 +76,8 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
         "source": letter_source,
         "plan": plan,
         "plans": plans,
+        "trips": trips,
+        "envelope": round_trip.find_closed_envelope(letter_source, letters),
         "questions": questions,
         "may_accept": may_accept,
         "may_administer": lambda: permissions.may_manage_catalog(by),
@@ -84,7 +94,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
         "key": posted.get("idempotency_key") or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
         "approvers": jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMES],
-        "edits": _list_edits(letter_source, letters, choices, ready_plans),
+        "edits": _list_edits(targeted_letters, ready_plans),
         "problems": {problem.path: problem for problem in problems},
         "other_problems": [problem for problem in problems if problem.path not in FORM_FIELDS],
     }
@@ -132,6 +142,16 @@ def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, po
             )
 
 
+def _require_sound_trips(trips: dict[str, round_trip.RoundTrip], posted: QueryDict) -> None:
+    for topic, trip in trips.items():
+        if trip.refusal:
+            raise DomainError("Nothing was sent.", trip.refusal)
+        if trip.doubts and topic not in posted.getlist("warned"):
+            raise DomainError("A second failure may not come back.", "Read the warning below. Nothing was sent yet.")
+    if all(trip.skipped and not trip.examined for trip in trips.values()):
+        raise DomainError("Nothing was sent.", "See below why.")
+
+
 def _start(
     source: DeadLetterSource,
     selector: Selector,
@@ -140,7 +160,7 @@ def _start(
     posted: QueryDict,
     by: Person,
 ) -> RedriveJob:
-    rate_text, topics = posted.get("rate_per_minute", "").strip(), [plan.topic for plan in plans]
+    topics = [plan.topic for plan in plans]
     answered = [question for question in questions if question.answer and question.answer.topic in topics]
     return jobs.create_draft(
         source,
@@ -150,10 +170,12 @@ def _start(
         further_destinations=topics[1:],
         choices=proposals.accept(source, answered, by=by),
         idempotency_key=posted.get("idempotency_key", ""),
-        rate_per_minute=(parse_number(rate_text) or 0) if rate_text else None,
+        rate_per_minute=read_rate(posted),
         override_reason=read_line(posted, "override_reason"),
         stop_percent=parse_number(posted.get("stop_percent", "10")) or 0,
         asks_broker=True,
+        sends_envelopes="sends_envelopes" in posted,
+        needs_evidence=True,
         starts=True,
         by=by,
     )
@@ -167,10 +189,8 @@ def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tu
     return [*((LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()), *facts.items()]
 
 
-def _list_edits(
-    source: DeadLetterSource, letters: QuerySet[DeadLetter], choices: targets.Choices, plans: list[Plan]
-) -> list[Any]:
+def _list_edits(targeted_letters: QuerySet[Any], plans: list[Plan]) -> list[Any]:
     """Return the newest edits of the first messages that would be sent."""
     topics = [plan.topic for plan in plans if plan.edited]
-    sendable = letters.alias(target=targets.build_expression(source, choices)).filter(target__in=topics)
+    sendable = targeted_letters.filter(target__in=topics)
     return list(edits.select_newest(sendable.values("pk"))[:MAX_NAMES]) if topics else []

@@ -1,17 +1,16 @@
 """Proposes where the selected messages without a destination go. A person decides."""
 
-import re
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 
 from django.db import transaction
 from django.db.models import Count, Max, QuerySet
 
-from registry.brokers import BROKERS, BrokerError
+from registry.brokers import BROKERS
 from registry.dead_letters import destinations
-from registry.dead_letters.connecting import bindings, places, readers
+from registry.dead_letters.connecting import readers
+from registry.dead_letters.connecting.own_places import PlaceFinder, simplify
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.redrives import targets
@@ -19,6 +18,7 @@ from registry.dead_letters.redrives.plan import MAX_LETTERS, refresh_stale
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, SourceDestination
 
 MAX_QUESTIONS = 20
+ONLY_QUEUE = "It is the only queue that gets such messages."
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +29,8 @@ class Option:
     """Why it is proposed; "" if nothing speaks for it."""
     new_origin: str = ""
     """The origin for which it has to be added as a destination; "" if it is one."""
+    consumer: str = ""
+    """The only consumer for whose failures it is added."""
 
 
 @dataclass(slots=True)
@@ -39,6 +41,7 @@ class Question:
     origin: str
     letters: int
     example: int
+    consumer: str = ""
     cause: DeadLetterGroup | None = None
     options: tuple[Option, ...] = ()
     answer: Option | None = None
@@ -48,21 +51,29 @@ def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> l
     """Return the largest sets of these open messages that have no destination. It may ask the broker."""
     refresh_stale(source, letters)
     unrouted = DeadLetter.objects.filter(pk__in=letters.exclude(origin_conflict="").values("pk")[:MAX_LETTERS])
-    rows = unrouted.order_by().values_list("origin_conflict", "origin", "group").annotate(Count("pk"), Max("pk"))
+    columns = ("origin_conflict", "origin", "consumer", "group")
+    rows = unrouted.order_by().values_list(*columns).annotate(count=Count("pk"), example=Max("pk")).order_by("-count")
+    proposer = Proposer(source)
+    failures = dict.fromkeys((origin, consumer) for conflict, origin, consumer, *_ in rows if conflict and consumer)
+    own_places = {failure: proposer.propose_own_places(*failure) for failure in list(failures)[:MAX_QUESTIONS]}
+    divided_origins = {origin for (origin, _), options in own_places.items() if options}
     questions_by_key: dict[str, Question] = {}
     cause_ids = {}
-    for conflict, origin, group, count, example in rows:
-        key = targets.build_key(conflict, origin, group)
-        questions_by_key.setdefault(key, Question(key, origin, 0, example)).letters += count
+    for conflict, origin, consumer, group, count, example in rows:
+        question = Question(targets.build_key(conflict, origin, group), origin, 0, example)
+        if conflict and origin in divided_origins:
+            question.key, question.consumer = targets.build_consumer_key(origin, consumer), consumer
+            question.options = tuple(own_places.get((origin, consumer), ()))
+        key = question.key
+        questions_by_key.setdefault(key, question).letters += count
         cause_ids[key] = group if key.startswith(targets.CAUSE) else 0
     questions = sorted(questions_by_key.values(), key=lambda question: (-question.letters, question.key))[
         :MAX_QUESTIONS
     ]
     causes = DeadLetterGroup.objects.in_bulk([cause_ids[question.key] for question in questions])
-    proposer = Proposer(source)
     for question in questions:
         question.cause = causes.get(cause_ids[question.key])
-        question.options = tuple(proposer.list_options(question))
+        question.options += tuple(proposer.list_options(question))
     return questions
 
 
@@ -70,7 +81,12 @@ def preview(source: DeadLetterSource, questions: Iterable[Question], *, by: Pers
     """Let this object of the source have the answers' destinations, unsaved. Return the choices for a plan."""
     source.allowed_destinations = source.allowed_destinations + [
         SourceDestination(
-            source=source, topic=option.topic, topic_kind=option.kind, origin=option.new_origin, proposed_by=by
+            source=source,
+            topic=option.topic,
+            topic_kind=option.kind,
+            origin=option.new_origin,
+            consumer=option.consumer,
+            proposed_by=by,
         )
         for option in _list_new(questions)
     ]
@@ -81,7 +97,14 @@ def preview(source: DeadLetterSource, questions: Iterable[Question], *, by: Pers
 def accept(source: DeadLetterSource, questions: list[Question], *, by: Person) -> targets.Choices:
     """Add the answers' destinations. Return the choices for a redrive."""
     for option in _list_new(questions):
-        destinations.add(source, topic=option.topic, topic_kind=option.kind, origin=option.new_origin, by=by)
+        destinations.add(
+            source,
+            topic=option.topic,
+            topic_kind=option.kind,
+            origin=option.new_origin,
+            consumer=option.consumer,
+            by=by,
+        )
     source.allowed_destinations = list(source.destinations.all())
     unknown_origins = (question for question in questions if not question.key.startswith(targets.ORIGIN))
     return {question.key: question.answer.topic for question in unknown_origins if question.answer}
@@ -89,7 +112,7 @@ def accept(source: DeadLetterSource, questions: list[Question], *, by: Person) -
 
 def _list_new(questions: Iterable[Question]) -> list[Option]:
     answers = (question.answer for question in questions if question.answer)
-    return list({answer.new_origin: answer for answer in answers if answer.new_origin}.values())
+    return list({(answer.new_origin, answer.consumer): answer for answer in answers if answer.new_origin}.values())
 
 
 @dataclass
@@ -103,13 +126,38 @@ class Proposer:
         return kinds | {rule.topic: rule.topic_kind for rule in self.source.allowed_destinations}
 
     @cached_property
-    def listed_kinds(self) -> dict[str, str]:
-        return places.fetch_queue_kinds(self.source.broker)
+    def finder(self) -> PlaceFinder:
+        return PlaceFinder(self.source)
+
+    def propose_own_places(self, origin: str, consumer: str) -> list[Option]:
+        """Return the places that reach only one consumer of an origin that several may read."""
+        if HIDDEN in origin + consumer:
+            return []
+        if topic := self.finder.find_retry_topic(origin, consumer):
+            return [
+                Option(topic, self._get_kind(topic), self._limit_hint(f"Only {consumer} reads it."), origin, consumer)
+            ]
+        queues = self.finder.list_queues_behind(origin)
+        hints = {
+            queue: "It has the name of the consumer." for queue in queues if _is_named_after(queue, origin, consumer)
+        }
+        if len(queues) == 1:
+            hints = {queues[0]: ONLY_QUEUE}
+        elif len(hints) > 1:
+            hints = {}
+        return [
+            Option(queue, self._get_kind(queue), self._limit_hint(hints.get(queue, "")), origin, consumer)
+            for queue in queues
+        ]
+
+    def _limit_hint(self, hint: str) -> str:
+        """A design's source may share its queue with other integrations, whose messages nobody here means."""
+        return "" if self.source.topic else hint
 
     def list_options(self, question: Question) -> list[Option]:
         if question.key.startswith(targets.ORIGIN):
             return self._propose_origin(question)
-        queues = self._list_bound_queues(question) if question.cause else []
+        queues = self._list_bound_queues(question) if question.cause else self.finder.list_failure_origins()
         likely_topic, hint = self._find_likely(question, queues)
         return [
             Option(
@@ -127,30 +175,30 @@ class Proposer:
         hop = self._load_hop(question)
         if not question.origin or HIDDEN in question.origin or (hop.exchange and not hop.name):
             return []
+        if self.finder.list_queues_behind(question.origin):
+            return [] if question.options else self.propose_own_places(question.origin, question.consumer)
         topic = hop.stream or question.origin
-        # A design's source may share its queue with other integrations, whose messages nobody here means.
-        hint = "" if self.source.topic else "They failed there."
-        return [Option(topic, self._get_kind(topic), hint, topic)] if topic != self.source.place else []
+        if topic == self.source.place:
+            return []
+        return [Option(topic, self._get_kind(topic), self._limit_hint("They failed there."), topic, question.consumer)]
 
     def _list_bound_queues(self, question: Question) -> list[str]:
         hop = self._load_hop(question)
-        if hop.exchange:
-            with suppress(BrokerError):
-                receivers = bindings.list_receivers(self.source.broker, hop.exchange, hop.routing_keys[:1] or None)
-                return [name for name in receivers if name in self.listed_kinds]
-        return []
+        return self.finder.list_bound_queues(hop.exchange, hop.routing_keys[:1]) if hop.exchange else []
 
     def _find_likely(self, question: Question, queues: list[str]) -> tuple[str, str]:
         """Return the topic that the failed consumer probably reads, and why."""
+        if question.cause is None and len(queues) == 1:
+            return queues[0], "It is the only queue whose failures the broker moves here."
         if question.cause is None:
             return "", ""
         earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)
         if earlier_choices := earlier_jobs.values_list("choices", flat=True).first():
             return earlier_choices[question.key], "The last retry of this cause went there."
         if len(queues) == 1:
-            return queues[0], "It is the only queue that gets such messages."
-        location = _simplify(question.cause.location)
-        named_queues = [queue for queue in queues if len(_simplify(queue)) > 3 and _simplify(queue) in location]
+            return queues[0], ONLY_QUEUE
+        location = simplify(question.cause.location)
+        named_queues = [queue for queue in queues if len(simplify(queue)) > 3 and simplify(queue) in location]
         return (named_queues[0], "The code that failed has its name.") if len(named_queues) == 1 else ("", "")
 
     def _load_hop(self, question: Question) -> Hop:
@@ -159,8 +207,13 @@ class Proposer:
     def _get_kind(self, topic: str) -> str:
         """A queue that the broker doesn't list is taken for the first kind, which assumes the least."""
         default_kind = next(iter(BROKERS[self.source.broker.kind].topic_kinds), self.source.place_kind)
-        return self.kinds.get(topic, self.listed_kinds.get(topic, default_kind))
+        if topic in self.kinds:
+            return self.kinds[topic]
+        if BROKERS[self.source.broker.kind].place_kinds and topic in self.finder.listed_places:
+            return self.finder.listed_places[topic].kind
+        return default_kind
 
 
-def _simplify(name: str) -> str:
-    return re.sub(r"[\W_]", "", name.lower())
+def _is_named_after(queue: str, origin: str, consumer: str) -> bool:
+    suffix, name = simplify(queue.removeprefix(origin)), simplify(consumer)
+    return bool(suffix and name) and (name in suffix or suffix in name)

@@ -1,10 +1,11 @@
 """Says where a redrive sends each message: to the destination that its origin has, or to the one a person chose.
 
 Choices map a key to a topic. They only apply to messages of unknown origin, apart from `origin:NAME`, which shows in a
-plan what a new destination would do.
+plan what a new destination would do. `origin/CONSUMER:NAME` does that for the failures of one consumer.
 """
 
 from collections.abc import Mapping
+from urllib.parse import quote, unquote
 
 from django.db.models import Case, CharField, F, Q, Value, When
 
@@ -30,11 +31,17 @@ def build_key(conflict: str | None, origin: str, group: int) -> str:
     return f"{CAUSE}:{group}" if origin else NO_ORIGIN
 
 
+def build_consumer_key(origin: str, consumer: str) -> str:
+    return f"{ORIGIN}/{quote(consumer, safe='')}:{origin}"
+
+
 def build_condition(key: str) -> Q:
     kind, _, name = key.partition(":")
     is_unknown = Q(origin_conflict__isnull=True)
     if kind == ORIGIN:
         return Q(origin_conflict__gt="", origin=name)
+    if kind.startswith(ORIGIN):
+        return Q(origin_conflict__gt="", origin=name, consumer=unquote(kind.partition("/")[2]))
     if kind == CAUSE:
         return is_unknown & Q(group=name) & ~Q(origin="")
     return is_unknown & Q(origin="") if kind == NO_ORIGIN else is_unknown
@@ -58,7 +65,7 @@ def get_choice(letter: DeadLetter, choices: Choices) -> str:
 
 def explain_skipped(source: DeadLetterSource, conflict: str | None, topic: str) -> str:
     if topic:
-        return f"Its destination is {topic}, which is not part of this redrive."
+        return f"Its destination is {topic}, which is not part of this retry."
     if not conflict:
         return "It doesn't say where it failed, and no destination was chosen for it."
     if source.allowed_destinations or not source.topic:

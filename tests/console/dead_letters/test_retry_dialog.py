@@ -7,9 +7,9 @@ from django.db.models import F
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.brokers.rabbitmq_management import is_match
 from registry.dead_letters import actions, destinations, second_person
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.connecting.bindings import is_match
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
@@ -24,8 +24,9 @@ from tests.registry.dead_letters.redrives import redriving
 
 
 @pytest.fixture
-def lead(paul, ops_on_call):
-    """A lead who is on call, in an environment that asks nobody."""
+def lead(paul, ops_on_call, valkey):
+    """A lead who is on call, in an environment that asks nobody. No consumer has a retry topic to itself."""
+    valkey.xgroup_create(RETRY, "audit")
     paul.groups.add(*ops_on_call.groups.all())
     Environment.objects.update(second_person="never")
     return type(paul).objects.get(pk=paul.pk)
@@ -44,6 +45,15 @@ def add_letters(valkey, source, count, **headers):
     for number in range(count):
         valkey.xadd(DEAD, {"body": f'{{"extra": {number}}}', **headers})
     collecting.collect(source.pk)
+
+
+def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
+    valkey.xgroup_destroy(RETRY, "audit")
+    dialog = open_dialog(lead, source)
+    assert "Only billing reads it" in text(dialog) and f"2 to {RETRY} No one else" in text(dialog)
+    send(lead, dialog)
+    sending.drive()
+    assert (valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (2, 1)
 
 
 def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey, lead):
@@ -176,7 +186,7 @@ def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
 
 
 @pytest.mark.slow
-def test_people_see_five_states(source, valkey, lead):
+def test_people_see_six_states(source, valkey, lead):
     first, second, third, _ = source.letters.order_by("pk")
     actions.park(source, [first.pk], reason="Later", by=lead)
     actions.archive(source, [second.pk], reason="Later", by=lead)
@@ -184,7 +194,7 @@ def test_people_see_five_states(source, valkey, lead):
     sending.drive()
     browser, url = browse(lead), reverse("letters", args=[source.pk])
     assert "Open 1 Retrying 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
-    assert "Open Retrying Set aside Done Discarded" in text(browser.get(url))
+    assert "Open Retrying Set aside Done Failed again Discarded" in text(browser.get(url))
     states = ("open", "retrying", "set_aside", "done", "archived")
     assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]
 

@@ -1,0 +1,141 @@
+"""Checks the way of a retry before anything is sent: what the consumer receives, and where a second failure goes."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from django.db.models import QuerySet
+
+from registry.brokers import Broker, BrokerBusy, BrokerError, OutgoingMessage, SendingForbidden
+from registry.brokers.receipts import RouteTrace
+from registry.dead_letters import edits
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.connecting.own_places import PlaceFinder
+from registry.dead_letters.content import contents, envelopes, payloads
+from registry.dead_letters.content.masking import MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mask
+from registry.dead_letters.origins import Destination, Origin, send_to
+from registry.dead_letters.redrives import messages
+from registry.dead_letters.redrives.plan import Plan
+from registry.models import DeadLetter, DeadLetterSource, Payload
+from registry.support.errors import Conflict
+from registry.support.sealing import SourceCipher
+
+MAX_EXAMINED = 50
+"""Each of the other messages is checked when it is sent."""
+
+
+@dataclass
+class RoundTrip:
+    """What a look at the newest messages for one destination found."""
+
+    examined: int = 0
+    skipped: int = 0
+    example: DeadLetter | None = None
+    content: MaskedPayload | None = None
+    """The example as its consumer receives it."""
+    arrival: str = ""
+    is_way_back_confirmed: bool = True
+    doubts: set[str] = field(default_factory=set)
+    """Why a second failure may not be noticed."""
+    obstacles: set[str] = field(default_factory=set)
+    """Why messages will be skipped, or have to wait."""
+    missing_receipts: str = ""
+    """Why the broker won't tell whether the consumer has acknowledged them."""
+    refusal: str = ""
+    retry_topic: str = ""
+    """A topic that only the consumer of the example reads, if the destination has other readers."""
+
+
+def describe_doubt(source: DeadLetterSource, trace: RouteTrace) -> str:
+    """Return why a second failure may not come back to the source, or ""."""
+    if trace.failure_places is None:
+        return trace.change and f"{trace.change} A later try or failure may go elsewhere."
+    if source.place in trace.failure_places:
+        return ""
+    if not trace.failure_places:
+        return f"{trace.change} The broker would drop a second failure: no queue would get it.".strip()
+    places = ", ".join(sorted(trace.failure_places))
+    return f"{trace.change} A second failure would go to {places}, and not to {source.place}.".strip()
+
+
+def find_closed_envelope(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> envelopes.Location | None:
+    """Return where the original message seems to be, if the conventions don't open one of the newest messages."""
+    schemas = SourceSchemas(source)
+    for _, payload in _load_newest(source, letters):
+        try:
+            messages.open_envelope(payload, schemas, sends_envelopes=False)
+        except messages.ClosedEnvelope as error:
+            return error.location
+        except Conflict:
+            continue
+    return None
+
+
+def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *, sends_envelopes: bool) -> RoundTrip:
+    trip = RoundTrip()
+    destination = Destination(source.broker.kind, plan.topic, plan.topic_kind, source.place)
+    schemas, finder = SourceSchemas(source), PlaceFinder(source)
+    newest = list(_load_newest(source, letters))
+    edit_by_letter = {edit.letter_id: edit for edit in edits.select_newest([letter for letter, _ in newest])}
+    try:
+        with connections.open(source.broker, plan.topic, plan.topic_kind) as client:
+            trip.missing_receipts = client.explain_missing_receipts()
+            for letter, original in newest:
+                payload = original
+                if edit := edit_by_letter.get(letter.pk):
+                    edit.letter = letter
+                    payload = payloads.decrypt_edit(edit, original=original)
+                try:
+                    opened = messages.open_envelope(payload, schemas, sends_envelopes=sends_envelopes)
+                except Conflict as error:
+                    trip.skipped += 1
+                    trip.obstacles.add(f"At least one message stays open. {error.message}")
+                    continue
+                message = messages.build_original(source, opened, _find_origin(source, original, destination))
+                _examine(trip, client, letter, original, message)
+                trip.doubts.add(finder.explain_other_dead_place(letter.origin, plan.topic))
+    except SendingForbidden as error:
+        trip.refusal = str(error)
+    except BrokerBusy as error:
+        trip.obstacles.add(f"{error} The retry waits until that ends. The way back isn't checked yet.")
+    except BrokerError as error:
+        trip.obstacles.add(f"The way back couldn't be checked. {error}")
+    trip.doubts.discard("")
+    if trip.example and plan.audience.others:
+        trip.retry_topic = finder.find_retry_topic(plan.topic, trip.example.consumer)
+    return trip
+
+
+def _examine(
+    trip: RoundTrip, client: Broker, letter: DeadLetter, original: PlainPayload, message: OutgoingMessage
+) -> None:
+    source = letter.source
+    trace = client.trace_route(message)
+    trip.examined += 1
+    trip.is_way_back_confirmed &= trace.failure_places is not None
+    trip.doubts.add(describe_doubt(source, trace))
+    if trip.example is None:
+        trip.example = letter
+        trip.content = contents.mask_outgoing(source, original, message)
+        trip.arrival = bind_mask(source, original).redact(trace.arrival)
+
+
+def _find_origin(source: DeadLetterSource, original: PlainPayload, destination: Destination) -> Origin:
+    origin = messages.find_origin(source, original)
+    if origin.conflict == "":
+        return origin
+    return send_to(messages.find_hops(source, original), destination, conflict="")
+
+
+def _load_newest(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> Iterator[tuple[DeadLetter, PlainPayload]]:
+    if payloads.find_decryption_problem(source):
+        return
+    newest = refreshing.limit_size(list(letters.order_by("-died_at", "-pk")[:MAX_EXAMINED]))
+    stored_payloads = Payload.objects.in_bulk([letter.pk for letter in newest])
+    cipher = SourceCipher(source.sealed_key)
+    for letter in newest:
+        letter.source = source
+        if payload := payloads.try_decrypt(stored_payloads.get(letter.pk), cipher):
+            yield letter, payload
