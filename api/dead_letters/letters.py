@@ -23,7 +23,7 @@ from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry.access import permissions
 from registry.dead_letters.content import content_search, contents
-from registry.dead_letters.redrives import jobs, returns, targets
+from registry.dead_letters.redrives import jobs, returns, targets, waves
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.models import (
@@ -86,6 +86,7 @@ ACTIONS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
     "approve": lambda job, by, reason: jobs.approve(job, by=by, note=reason),
     "pause": lambda job, by, reason: jobs.pause(job, reason=reason, by=by),
     "resume": lambda job, by, reason: jobs.resume(job, by=by, note=reason),
+    "skip_wait": lambda job, by, reason: waves.skip_wait(job, reason=reason, by=by),
     "cancel": lambda job, by, reason: jobs.cancel(job, reason=reason, by=by),
 }
 
@@ -209,6 +210,8 @@ class RedriveList(Endpoint):
             further_destinations=body.further_destinations,
             choices=None if body.unknown_origin_to is None else {targets.ANY: body.unknown_origin_to},
             asks_broker=True,
+            sends_envelopes=body.sends_envelopes,
+            needs_evidence=body.needs_evidence,
             by=by,
         )
         return build_json_response(serialize_redrive(job), status=201)
@@ -222,12 +225,15 @@ class RedriveDetail(Endpoint):
 
     @describe_letters(shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive")
     def post(self, request: Request, key: int) -> shapes.Redrive:
-        """Start, approve, pause, resume or cancel a redrive."""
+        """Start, approve, pause, resume or cancel a redrive, change its rate, or end its wait for the consumer."""
         by = get_person(request)
         job = get_redrive(key)
         permissions.require_redrive_canceller(by, job)
         body = bodies.parse_body(request, shapes.RedriveAct)
-        ACTIONS[body.act](job, by, body.reason)
+        if body.act == "change_rate":
+            jobs.change_rate(job, body.rate_per_minute or 0, by=by)
+        else:
+            ACTIONS[body.act](job, by, body.reason)
         return serialize_redrive(get_redrive(key))
 
 
@@ -239,7 +245,7 @@ class ResolvedReports(APIView):
 
     @describe_letters(shapes.ResolvedTaken, *PROBLEMS, request=shapes.Resolved, operation_id="report_resolved")
     def post(self, request: Request) -> Response:
-        """Report redriven messages as processed. Without a report, they count as processed after a while.
+        """Report redriven messages as processed. Without a report, the broker has to show that they were.
 
         Needs a service token of a system that is named in the approved design. Only messages of the token's environment
         count.

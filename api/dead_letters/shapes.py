@@ -28,7 +28,7 @@ Age = Literal["", "under-1h", "under-1d", "under-7d", "over-1d", "over-7d", "ove
 RedriveState = Literal[
     "draft", "selecting", "awaiting_approval", "canary", "running", "paused", "finished", "cancelled"
 ]
-Action = Literal["start", "approve", "pause", "resume", "cancel"]
+Action = Literal["start", "approve", "pause", "resume", "cancel", "change_rate", "skip_wait"]
 
 
 class DeadLetterSource(Shape):
@@ -94,6 +94,8 @@ class Letter(Shape):
     """Why the body doesn't match the design's schema. Empty if it does, null if it was not checked."""
     died_at: datetime
     """When it failed."""
+    is_result_unknown: bool
+    """Whether it is `uncertain` although it was delivered: nothing shows that it was processed."""
     redrive_count: int
     """How often this message was redriven."""
     assignee: str | None
@@ -220,7 +222,11 @@ class NewRedrive(Shape):
     idempotency_key: Annotated[Text, StringConstraints(max_length=100)]
     """A unique key. A second request with the same key returns the same redrive."""
     rate_per_minute: Key | None = None
-    """The maximum rate. Default: the share set in the design."""
+    """The maximum rate. Default: half of the design's limit, or 600 if it has none."""
+    sends_envelopes: bool = False
+    """Whether envelopes that the source's conventions don't open are sent whole. Otherwise they are skipped."""
+    needs_evidence: bool = False
+    """Whether a wave waits for `skip_wait` if the broker can't tell what became of the one before."""
 
 
 class RedriveAct(Shape):
@@ -229,7 +235,9 @@ class RedriveAct(Shape):
     act: Action
     """The action."""
     reason: Reason = ""
-    """Why. Required to cancel."""
+    """Why. Required to cancel, and to skip a wait."""
+    rate_per_minute: Key | None = None
+    """The new rate, for `change_rate`."""
 
 
 class RedriveProgress(Shape):
@@ -256,7 +264,15 @@ class RedriveProgress(Shape):
     resolved: int
     """Reported as processed by the consumer."""
     presumed_resolved: int
-    """Not failed again in time, and not reported."""
+    """Acknowledged by the consumer and not failed again in time, or marked as done by a person."""
+    acknowledged: int
+    """Acknowledged by the consumer. They may still fail again."""
+    unacknowledged: int
+    """Sent, and not acknowledged yet."""
+    result_unknown: int
+    """Sent, but nothing shows that they were processed. These messages have the state `uncertain`."""
+    reopened: int
+    """Sent, and then reopened by a person."""
 
 
 class Redrive(Shape):
@@ -282,6 +298,8 @@ class Redrive(Shape):
     """The username of the person who approved it."""
     paused_because: str
     """Why it is paused. Empty if it isn't."""
+    trouble: str
+    """What it waits for, such as a blocked broker or the consumer. Empty if nothing."""
     plan: dict[str, Any]
     """The plan when it was created."""
     progress: RedriveProgress

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from django.db import transaction
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
@@ -19,6 +20,7 @@ from registry.models import (
     RedriveItem,
     RedriveJob,
 )
+from registry.models.dead_letters.redrives import IS_SENT
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import clean_remark, clean_text
@@ -49,21 +51,39 @@ def park(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pers
 
 @transaction.atomic
 def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person) -> int:
-    """Reopen parked, archived and presumably resolved messages whose content is stored. Return how many."""
+    """Reopen messages that were set aside, count as processed, or have an unknown result. Return how many."""
     permissions.require_letter_editor(by)
     keys = set(keys)
     locks.lock_owner(source)
-    presumed_letters = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.PRESUMED_RESOLVED).order_by(
-        "pk"
-    )
-    presumed_keys = set(presumed_letters.select_for_update(no_key=True).values_list("pk", flat=True))
-    deleted_keys = presumed_keys - set(
-        Payload.objects.filter(letter__in=presumed_keys).values_list("letter", flat=True)
-    )
+    was_sent = Q(state=State.PRESUMED_RESOLVED) | Q(is_result_unknown=True)
+    sent_letters = DeadLetter.objects.filter(was_sent, source=source, pk__in=keys).order_by("pk")
+    sent_keys = set(sent_letters.select_for_update(no_key=True).values_list("pk", flat=True))
+    deleted_keys = sent_keys - set(Payload.objects.filter(letter__in=sent_keys).values_list("letter", flat=True))
     if deleted_keys and deleted_keys == keys:
         raise Conflict("The content was deleted when its retention period ended.", "There is nothing to send again.")
     keys -= deleted_keys
-    return _move_letters(source, keys, REOPENABLE, State.OPEN, "letter.reopened", reason=reason, by=by)
+    RedriveItem.objects.filter(letter__in=keys & sent_keys, state=ItemState.SENT).update(is_reopened=True)
+    states = (*REOPENABLE, State.UNCERTAIN)
+    return _move_letters(source, keys, states, State.OPEN, "letter.reopened", reason=reason, by=by)
+
+
+@transaction.atomic
+def mark_done(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person) -> int:
+    """Close sent messages of which a person knows that they were processed. They can be reopened."""
+    states = (State.PUBLISHED, State.UNCERTAIN)
+    return _move_letters(source, keys, states, State.PRESUMED_RESOLVED, "letter.marked_done", reason=reason, by=by)
+
+
+@transaction.atomic
+def decide_unknown_results(job: RedriveJob, *, is_done: bool, seen: int, reason: str, by: Person) -> int:
+    """Close or reopen all messages of a redrive whose result is unknown. `seen` is the number that the user saw."""
+    permissions.require_letter_editor(by)
+    locks.lock_owner(job.source)
+    keys = list(job.items.filter(IS_SENT, letter__is_result_unknown=True).values_list("letter", flat=True))
+    if len(keys) != seen:
+        raise Conflict(f"The number of unknown results is {len(keys):,} now.", "Check them again.")
+    decide = mark_done if is_done else reopen
+    return decide(job.source, keys, reason=reason, by=by)
 
 
 @transaction.atomic
@@ -110,7 +130,7 @@ def settle_uncertain(letter: DeadLetter, *, arrived: bool, reason: str, by: Pers
     jobs = RedriveJob.objects.under_way().filter(items__letter=letter, items__state=ItemState.UNCERTAIN)
     job = jobs.select_for_update(no_key=True, of=("self",)).first()
     locked_letter = DeadLetter.objects.select_for_update().get(pk=letter.pk)
-    if locked_letter.state != State.UNCERTAIN:
+    if locked_letter.state != State.UNCERTAIN or locked_letter.is_result_unknown:
         raise Conflict(
             f"It is {locked_letter.get_state_display().lower()}.",
             "Only messages with uncertain delivery can be marked as delivered or not delivered.",
@@ -150,7 +170,7 @@ def _settle(
     )
     ledger.move_all(keys, State.UNCERTAIN, State.PUBLISHED if arrived else State.OPEN, by=by, reason=reason, at=now)
     if active_job and not arrived:
-        ledger.move_all(keys, State.OPEN, State.QUEUED, by=by, reason=f"Redrive {active_job.pk}", at=now)
+        ledger.move_all(keys, State.OPEN, State.QUEUED, by=by, reason=f"Retry {active_job.pk}", at=now)
     _record_event("letter.settled", source, keys, by=by, why=reason, arrived=arrived)
 
 
@@ -198,6 +218,8 @@ def _move_letters(
     reason = _validate_reason(reason, by)
     locks.lock_owner(source)
     letters = DeadLetter.objects.filter(source=source, pk__in=set(keys)).order_by("pk")
+    # Its redrive still waits for a message whose delivery is uncertain: see `settle_uncertain`.
+    letters = letters.exclude(state=State.UNCERTAIN, is_result_unknown=False)
     states_by_id = dict(letters.filter(state__in=from_states).select_for_update().values_list("pk", "state"))
     if not states_by_id:
         raise Conflict("None of them is in a state that allows this.", "Reload the page.")

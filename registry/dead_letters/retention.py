@@ -3,11 +3,11 @@
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef, Q
+from django.db.models import Q
 
 from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
-from registry.models import DeadLetter, DeadLetterSource, Payload, RedriveItem
+from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY
 
 State = DeadLetter.State
@@ -39,7 +39,4 @@ def _build_closed_condition(cutoff: datetime) -> Q:
     as soon as someone parks or redrives it.
     """
     is_reopenable = Q(state__in=(*SET_ASIDE, State.PRESUMED_RESOLVED)) & ~IS_PARKED_BY_REGISTRY
-    # A message that no consumer reads stays sent, but its payload isn't kept for longer.
-    unread_items = RedriveItem.objects.filter(letter=OuterRef("pk"), state=RedriveItem.State.SENT, read_at__isnull=True)
-    is_unread = Q(Exists(unread_items), state=State.PUBLISHED)
-    return Q(state__in=FINAL) | ((is_reopenable | is_unread) & Q(moved_at__lt=cutoff))
+    return Q(state__in=FINAL) | (is_reopenable & Q(moved_at__lt=cutoff))

@@ -73,6 +73,8 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
                     break
             else:
                 is_end = True
+            if count and source.mode == DeadLetterSource.Mode.CONSUME:
+                DeadLetterSource.objects.filter(pk=source.pk).update(depth=broker.measure_depth().messages)
     except LostLease:
         log.warning("someone else reads %s by now; what was not committed is theirs", source.place)
         return count

@@ -185,7 +185,8 @@ def _match_unchanged(source: DeadLetterSource, messages: Sequence[BrokerMessage]
         number: identity for number, (kind, identity) in enumerate(identities) if kind != DeadLetter.IdKind.WEAK
     }
     rows = DeadLetter.objects.filter(source=source, identity__in=set(identity_by_position.values()))
-    root_of = dict(rows.values_list("identity", Coalesce("root", "pk")))
+    stored = list(rows.values_list("identity", "pk", Coalesce("root", "pk")))
+    root_of = {identity: root for identity, _, root in stored}
     if not root_of:
         return {}
     roots = set(root_of.values())
@@ -194,13 +195,18 @@ def _match_unchanged(source: DeadLetterSource, messages: Sequence[BrokerMessage]
     attempts = RedriveAttempt.objects.filter(letter__in=root_by_letter).exclude(state=RedriveAttempt.State.REFUSED)
     # Later attempts replace earlier ones, so the last one remains.
     last_attempts = {
-        root_by_letter[letter_id]: key
+        root_by_letter[letter_id]: (letter_id, key)
         for letter_id, key in attempts.order_by("letter", "number").values_list("letter", "pk")
     }
+    attempt_by_identity = {}
+    for identity, letter_id, root in stored:
+        sent_letter_id, attempt_id = last_attempts.get(root, (0, 0))
+        if sent_letter_id >= letter_id:
+            attempt_by_identity[identity] = attempt_id
     return {
-        number: last_attempts[root_of[identity]]
+        number: attempt_by_identity[identity]
         for number, identity in identity_by_position.items()
-        if root_of.get(identity) in last_attempts
+        if identity in attempt_by_identity
     }
 
 

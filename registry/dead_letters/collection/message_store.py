@@ -1,6 +1,6 @@
 """Stores collected messages, each once, together with the position reached."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.brokers import BrokerMessage, MessageBatch
 from registry.dead_letters import causes, write_retries
-from registry.dead_letters.collection import leases, parsing, refreshing
+from registry.dead_letters.collection import leases, parsing, refreshing, second_failures
 from registry.dead_letters.collection.deduplication import (
     find_already_copied,
     find_known_identities,
@@ -119,25 +119,44 @@ def _build_letters(
     ]
     for letter, number in zip(letters, _reserve_ids(len(letters)), strict=True):
         letter.pk = number
-    if attempts:
-        identities = find_known_identities(source, letters)
-        for number in attempts:
-            letter = letters[number]
-            if not letter.identity or letter.identity not in identities:
-                identities.add(letter.identity)
-                _link_to_parent(source, letter, messages[number], attempts[number], at)
-    return list(zip(letters, messages, strict=True))
+    collected = list(zip(letters, messages, strict=True))
+    if attempts or source.redrives.exists():
+        _link_second_failures(lease, collected, attempts, at)
+    return collected
 
 
-def _link_to_parent(
-    source: DeadLetterSource, letter: DeadLetter, message: BrokerMessage, attempt: RedriveAttempt, at: datetime
+def _link_second_failures(
+    lease: SourceLease, collected: list[second_failures.Collected], attempts: Mapping[int, RedriveAttempt], at: datetime
 ) -> None:
+    source = lease.source
+    identities = find_known_identities(source, [letter for letter, _ in collected])
+    unlinked = []
+    for number, (letter, message) in enumerate(collected):
+        if letter.identity and letter.identity in identities:
+            continue
+        identities.add(letter.identity)
+        if number in attempts:
+            _set_lineage(letter, _record_return(source, message, attempts[number], at))
+        if letter.parent is None:
+            unlinked.append((letter, message))
+    for (letter, _), attempt in second_failures.match_attempts(source, lease.design, unlinked):
+        if letter.mark and letter.mark == attempt.letter.mark:
+            _set_lineage(letter, returns.record_unchanged_return(attempt, at))
+        else:
+            _set_lineage(letter, returns.record_return_of(source, attempt, at))
+
+
+def _record_return(
+    source: DeadLetterSource, message: BrokerMessage, attempt: RedriveAttempt, at: datetime
+) -> returns.Lineage:
     if returns.parse_attempt_number(message.headers) == attempt.pk:
-        lineage = returns.record_return(source, message, at)
-    elif conventions.parse_dramatiq_task(message.body):
-        lineage = returns.record_return_of(source, attempt, at)
-    else:
-        lineage = returns.record_unchanged_return(attempt, at)
+        return returns.record_return(source, message, at)
+    if conventions.parse_dramatiq_task(message.body):
+        return returns.record_return_of(source, attempt, at)
+    return returns.record_unchanged_return(attempt, at)
+
+
+def _set_lineage(letter: DeadLetter, lineage: returns.Lineage) -> None:
     letter.parent = lineage.parent
     letter.root = lineage.root
     letter.redrive_count = lineage.redrive_count

@@ -13,8 +13,7 @@ from registry.brokers import ELSEWHERE, OutgoingMessage, get_header
 from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.payloads import PlainPayload
-from registry.dead_letters.content.source_schemas import bind_mask
-from registry.dead_letters.failure_headers.hops import read_hops
+from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mask
 from registry.dead_letters.origins import Destination, Origin, send_to
 from registry.dead_letters.redrives import messages, targets
 from registry.dead_letters.redrives.leases import Lease, renew
@@ -69,6 +68,7 @@ class Content:
     wire_id: str
     origin: Origin
     topic: str
+    body_hash: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,6 +109,7 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
             fence=lease.fence,
             wire_id=content.wire_id,
             destination=content.topic,
+            body_hash=content.body_hash,
             claimed_at=now,
             lease_until=job.lease_until or now,
         )
@@ -116,13 +117,12 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     )
     keys = [item.letter_id for item, _ in contents]
     for from_state in (LetterState.QUEUED, LetterState.UNCERTAIN):
-        ledger.move_all(keys, from_state, LetterState.PUBLISHING, reason=f"Redrive {job.pk}", at=now)
+        ledger.move_all(keys, from_state, LetterState.PUBLISHING, reason=f"Retry {job.pk}", at=now)
     RedriveItem.objects.filter(pk__in=[item.pk for item, _ in contents]).update(state=ItemState.SENDING)
     starts_at = max(job.next_send_at or now, now - MAX_CATCH_UP)
     job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute
     job.trouble = lease.slowdown_reason
-    job.setbacks = 0
-    job.save(update_fields=("next_send_at", "trouble", "setbacks"))
+    job.save(update_fields=("next_send_at", "trouble"))
     return [
         Claim(
             attempt,
@@ -216,7 +216,7 @@ def _load_blockers(job: RedriveJob, keys: set[str]) -> Blockers:
     waiting = letters.of_state(LetterState.QUEUED).filter(Exists(other_jobs), Exists(elsewhere))
     refused_letters = letters.of_state(LetterState.OPEN).filter(Exists(items.filter(state=ItemState.REFUSED)))
     in_flight = letters.of_state(LetterState.PUBLISHING)
-    uncertain = letters.of_state(LetterState.UNCERTAIN)
+    uncertain = letters.of_state(LetterState.UNCERTAIN).filter(is_result_unknown=False)
     letters_by_kind = {"waiting": waiting, "refused": refused_letters, "uncertain": uncertain}
     parts = [_select_ages(_select_oldest(queryset), kind) for kind, queryset in letters_by_kind.items()]
     blockers = Blockers({}, set(), {}, {})
@@ -267,24 +267,24 @@ def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[
     destination, are reopened instead.
     """
     contents = []
-    cipher = SourceCipher(job.source.sealed_key)
+    cipher, schemas = SourceCipher(job.source.sealed_key), SourceSchemas(job.source)
     for item in items:
         item.letter.source = job.source
         try:
-            contents.append((item, _decrypt_content(item, cipher, job)))
+            contents.append((item, _decrypt_content(item, cipher, schemas, job)))
         except Conflict as error:
             _skip_item(item, f"{error.message} {error.fix}".strip())
     return contents
 
 
-def _decrypt_content(item: RedriveItem, cipher: SourceCipher, job: RedriveJob) -> Content:
+def _decrypt_content(item: RedriveItem, cipher: SourceCipher, schemas: SourceSchemas, job: RedriveJob) -> Content:
     """Raises Conflict if the message must not be sent."""
     source = item.letter.source
     original = payloads.decrypt(item.letter, cipher=cipher)
     origin = messages.find_origin(source, original)
     if origin.conflict is None and (choice := targets.get_choice(item.letter, job.choices)):
         destination = Destination(source.broker.kind, choice, job.topics.get(choice, ""), source.place)
-        origin = send_to(read_hops(original.headers, source.broker.kind), destination, conflict="")
+        origin = send_to(messages.find_hops(source, original), destination, conflict="")
     topic = origin.destination.topic if origin.destination else source.topic
     if origin.conflict != "":
         conflict = origin.conflict and bind_mask(source, original).redact(origin.conflict)
@@ -293,10 +293,13 @@ def _decrypt_content(item: RedriveItem, cipher: SourceCipher, job: RedriveJob) -
         raise Conflict(targets.explain_skipped(source, "", topic), "")
     if item.edit is not None:
         item.edit.letter = item.letter
-        return Content(payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id, origin, topic)
-    if reason := get_header(original.headers, ELSEWHERE):
+        payload, wire_id = payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id
+    elif reason := get_header(original.headers, ELSEWHERE):
         raise Conflict("The message itself was not collected.", reason)
-    return Content(original, payloads.decrypt_wire_id(item.letter, cipher=cipher), origin, topic)
+    else:
+        payload, wire_id = original, payloads.decrypt_wire_id(item.letter, cipher=cipher)
+    payload = messages.open_envelope(payload, schemas, sends_envelopes=job.sends_envelopes)
+    return Content(payload, wire_id, origin, topic, messages.hash_body(source, payload.body, cipher))
 
 
 def _skip_item(item: RedriveItem, reason: str) -> None:

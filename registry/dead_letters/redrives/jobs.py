@@ -6,7 +6,8 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.db import transaction
-from django.db.models import Count, F, Max, Q, QuerySet
+from django.db.models import Count, F, Max, Q, QuerySet, Value
+from django.db.models.functions import Coalesce, NullIf
 from django.utils import timezone
 
 from registry.access import permissions
@@ -16,6 +17,7 @@ from registry.dead_letters.redrives.plan import Plan, make_plans
 from registry.dead_letters.redrives.route import find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
+from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED, IS_AWAITED, IS_SENT
 from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
@@ -25,6 +27,7 @@ TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000
 """The maximum rate per minute if the design states no limit."""
 MAX_KEY_LENGTH = 100
+MAX_NOTES = 5
 WAVES = (1, 11)
 """After how many messages the first waves end."""
 State = RedriveJob.State
@@ -50,24 +53,30 @@ class Progress:
     resolved: int
     """Messages whose consumer reported that they were processed."""
     presumed_resolved: int
-    """Messages that didn't fail again in time, and that no consumer reported."""
+    """Messages that were acknowledged and didn't fail again in time, or that a person marked as done."""
+    acknowledged: int
+    """Messages that were acknowledged, and may still fail again."""
+    unacknowledged: int
+    result_unknown: int
+    reopened: int
 
     @property
-    def settled(self) -> int:
-        return self.sent + self.refused
+    def awaited(self) -> int:
+        return self.acknowledged + self.unacknowledged
 
     @property
-    def percent(self) -> int:
-        return 100 * (self.settled + self.cancelled) // self.total if self.total else 0
+    def processed(self) -> int:
+        return self.resolved + self.presumed_resolved
 
 
 @dataclass(frozen=True, slots=True)
 class Outlook:
     """The sent messages of a redrive that have no result yet."""
 
-    unread: int
-    presumed_at: datetime | None
-    """When the last message that was read will be presumed resolved."""
+    notes: list[tuple[str, int]]
+    """Why messages don't count as acknowledged, and how many."""
+    processed_at: datetime | None
+    """When the last acknowledged message will count as processed."""
 
 
 def create_draft(
@@ -83,6 +92,8 @@ def create_draft(
     further_destinations: Sequence[str] = (),
     choices: targets.Choices | None = None,
     asks_broker: bool = False,
+    sends_envelopes: bool = False,
+    needs_evidence: bool = False,
     starts: bool = False,
     by: Person,
 ) -> RedriveJob:
@@ -111,7 +122,7 @@ def create_draft(
         choices=choices,
         asks_broker=asks_broker,
     )
-    _check_rate(validator, plans, rate_per_minute)
+    _check_rate(validator, get_max_rate(plans), rate_per_minute)
     validator.raise_if_invalid()
     plan = plans[0]
     other_topic = "" if plan.topic == source.topic else plan.topic
@@ -134,6 +145,8 @@ def create_draft(
             override_reason=override_reason,
             rate_per_minute=plan.rate_per_minute,
             stop_percent=stop_percent,
+            sends_envelopes=sends_envelopes,
+            needs_evidence=needs_evidence,
             needs_second=plan.needs_second,
             second_because=plan.second_because[:500],
             requested_by=by,
@@ -159,7 +172,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
     locked_job = lock_job(job)
     if not permissions.may_redrive(by) or by.pk != locked_job.requested_by_id:
         raise NotAllowed(
-            "Only the person who drafted a redrive can start it.",
+            "Only the person who drafted a retry can start it.",
             f"Ask {locked_job.requested_by.name}, or draft your own.",
         )
     _require_state(locked_job, State.DRAFT)
@@ -172,6 +185,8 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
         "rate_per_minute": locked_job.rate_per_minute,
     }
     event_data |= {"override_reason": locked_job.override_reason} if locked_job.override_reason else {}
+    if locked_job.sends_envelopes:
+        event_data["sends_envelopes"] = True
     record_event("redrive.requested", locked_job, by=by, needs_second=locked_job.second_because, **event_data)
     return locked_job
 
@@ -222,6 +237,25 @@ def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
 
 
 @transaction.atomic
+def change_rate(job: RedriveJob, rate_per_minute: int, *, by: Person) -> RedriveJob:
+    locked_job = _lock_for_control(job, by)
+    _require_state(locked_job, *MOVING, State.PAUSED)
+    validator = Validator()
+    limits = [route.limit[0] for route in load_routes(locked_job) if route.limit]
+    _check_rate(validator, min(limits, default=MAX_RATE), rate_per_minute)
+    validator.raise_if_invalid()
+    approved_rate = max(locked_job.rate_per_minute, locked_job.plan.get("rate_per_minute", 0))
+    if locked_job.needs_second and by.pk == locked_job.requested_by_id and rate_per_minute > approved_rate:
+        raise NotAllowed(
+            f"This retry needs a second person, and so does a rate above {approved_rate:,} a minute.",
+            "Ask someone else who is on call to raise it.",
+        )
+    record_event("redrive.rate_changed", locked_job, by=by, before=locked_job.rate_per_minute, after=rate_per_minute)
+    _set_state(locked_job, locked_job.state, rate_per_minute=rate_per_minute, next_send_at=None)
+    return locked_job
+
+
+@transaction.atomic
 def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     """Stop the redrive for good. Waiting messages are reopened; the results of messages on their way are still
     recorded.
@@ -238,7 +272,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
         DeadLetter.State.QUEUED,
         DeadLetter.State.OPEN,
         by=by,
-        reason=f"Redrive {locked_job.pk} was cancelled.",
+        reason=f"Retry {locked_job.pk} was cancelled.",
         at=now,
     )
     count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
@@ -263,19 +297,25 @@ def load_progress(jobs: Iterable[RedriveJob]) -> dict[int, Progress]:
 
 def load_outlook(job: RedriveJob) -> Outlook:
     """Reads `job.source`."""
-    awaited = RedriveItem.objects.filter(job=job, state=ItemState.SENT, letter__state=DeadLetter.State.PUBLISHED)
-    totals = awaited.aggregate(last_read_at=Max("read_at"), unread=Count("pk", filter=Q(read_at__isnull=True)))
-    last_read_at = totals["last_read_at"]
-    returns_within = timedelta(seconds=job.source.returns_within_seconds)
-    return Outlook(totals["unread"], last_read_at + returns_within if last_read_at else None)
+    awaited = job.items.filter(IS_AWAITED)
+    note = Coalesce(NullIf("doubt", Value("")), "broker_note")
+    notes = awaited.annotate(text=note).exclude(text="").values_list("text").annotate(Count("pk")).order_by("text")
+    processed_at = awaited.filter(IS_ACKNOWLEDGED).aggregate(at=Max("read_at"))["at"]
+    if processed_at:
+        processed_at += timedelta(seconds=job.source.returns_within_seconds)
+    return Outlook(list(notes[:MAX_NOTES]), processed_at)
 
 
 PROGRESS_FILTERS = {
     **{str(state): Q(state=state) for state in ItemState.values},
     "total": ~Q(state=ItemState.SKIPPED),
     "came_back": Q(came_back=True),
-    "resolved": Q(state=ItemState.SENT, letter__state=DeadLetter.State.RESOLVED),
-    "presumed_resolved": Q(state=ItemState.SENT, letter__state=DeadLetter.State.PRESUMED_RESOLVED),
+    "resolved": IS_SENT & Q(letter__state=DeadLetter.State.RESOLVED),
+    "presumed_resolved": IS_SENT & Q(letter__state=DeadLetter.State.PRESUMED_RESOLVED),
+    "acknowledged": IS_SENT & Q(letter__state=DeadLetter.State.PUBLISHED) & IS_ACKNOWLEDGED,
+    "unacknowledged": IS_SENT & Q(letter__state=DeadLetter.State.PUBLISHED) & ~IS_ACKNOWLEDGED,
+    "result_unknown": IS_SENT & Q(letter__state=DeadLetter.State.UNCERTAIN),
+    "reopened": Q(is_reopened=True, came_back=False),
 }
 """Defines which items each count of the progress includes."""
 
@@ -319,7 +359,7 @@ def _require_same_request(
 ) -> RedriveJob:
     is_same_selection = _strip_relative_times(job.selector) == _strip_relative_times(selector.to_json())
     if job.source_id != source.pk or not is_same_selection or (destination and destination != job.topic):
-        raise Conflict("This idempotency key was used for another redrive.", "Use a new key for other messages.")
+        raise Conflict("This idempotency key was used for another retry.", "Use a new key for other messages.")
     return job
 
 
@@ -333,8 +373,7 @@ def get_max_rate(plans: Iterable[Plan]) -> int:
     return min((plan.rate_limit for plan in plans if plan.rate_limit), default=MAX_RATE)
 
 
-def _check_rate(validator: Validator, plans: list[Plan], rate: int | None) -> None:
-    max_rate = get_max_rate(plans)
+def _check_rate(validator: Validator, max_rate: int, rate: int | None) -> None:
     if rate is not None and (isinstance(rate, bool) or not 1 <= rate <= max_rate):
         suffix = ", as the design allows" if max_rate != MAX_RATE else ""
         validator.add_error(
@@ -359,7 +398,7 @@ def _lock_for_control(job: RedriveJob, by: Person) -> RedriveJob:
 
 def _require_state(job: RedriveJob, *states: str) -> None:
     if job.state not in states:
-        raise Conflict(f"This redrive is {job.get_state_display().lower()} now.", "Reload the page.")
+        raise Conflict(f"This retry is {job.get_state_display().lower()} now.", "Reload the page.")
 
 
 def _get_resume_state(job: RedriveJob) -> str:

@@ -1,10 +1,8 @@
-"""Decides about messages whose worker, consumer or database didn't respond."""
+"""Decides about messages whose worker or database didn't respond."""
 
 from datetime import datetime, timedelta
-from typing import Any
 
 from django.db import connection, transaction
-from django.db.models import Exists, OuterRef, QuerySet, Subquery
 from django.utils import timezone
 
 from registry.access import permissions
@@ -12,13 +10,10 @@ from registry.dead_letters import ledger
 from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.gathering import CHUNK
 from registry.dead_letters.redrives.waves import select_waiting_items
-from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
+from registry.models import DeadLetter, Person, RedriveAttempt, RedriveItem, RedriveJob
 
 NO_RESULT_REASON = "The worker stopped before it recorded the result."
-UNREAD_REASON = "Its retention period ended before its dead letters were read again."
-ASSUMED_REASON = "It did not fail again. It is unknown whether a consumer read it."
 SKIPPED_NUMBERS = 10_000_000
-PRESUME_BATCH_SIZE = 2_000
 LetterState = DeadLetter.State
 ItemState = RedriveItem.State
 JobState = RedriveJob.State
@@ -31,41 +26,6 @@ def expire_attempts(*, at: datetime | None = None) -> int:
     while count := _expire_chunk(at or timezone.now()):
         total += count
     return total
-
-
-def presume_resolved(*, at: datetime | None = None) -> int:
-    """Presume that messages were processed if they didn't fail again in time. Return how many.
-
-    The time starts when their consumers have read them, and the dead letter queue must have been read to its end after
-    it. If the source isn't read any more, its messages stay "sent" until their retention is over.
-    """
-    now = at or timezone.now()
-    count = 0
-    last_item = RedriveItem.objects.filter(letter=OuterRef("pk"), state=ItemState.SENT).order_by("-pk")[:1]
-    for source in DeadLetterSource.objects.filter(Exists(_select_published().filter(source=OuterRef("pk")))):
-        returns_within = timedelta(seconds=source.returns_within_seconds)
-        sent_letters = _select_published().filter(source=source, moved_at__lte=now - returns_within)
-        letters: Any = sent_letters.alias(
-            read_at=Subquery(last_item.values("read_at")), is_assumed=Subquery(last_item.values("is_read_assumed"))
-        )
-        if source.read_through_at:
-            quiet_letters = letters.filter(read_at__lte=min(now, source.read_through_at) - returns_within)
-            count += _mark_presumed(quiet_letters.filter(is_assumed=False), "It did not fail again.", now)
-            count += _mark_presumed(quiet_letters.filter(is_assumed=True), ASSUMED_REASON, now)
-        past_retention = letters.filter(moved_at__lt=now - timedelta(days=source.retention_days))
-        count += _mark_presumed(past_retention.filter(read_at__lte=now - returns_within), UNREAD_REASON, now)
-    return count
-
-
-def _mark_presumed(letters: QuerySet[DeadLetter], reason: str, now: datetime) -> int:
-    count = 0
-    while keys := list(letters.order_by("moved_at").values_list("pk", flat=True)[:PRESUME_BATCH_SIZE]):
-        count += ledger.move_all(keys, LetterState.PUBLISHED, LetterState.PRESUMED_RESOLVED, reason=reason, at=now)
-    return count
-
-
-def _select_published() -> QuerySet[DeadLetter]:
-    return DeadLetter.objects.of_state(LetterState.PUBLISHED)
 
 
 @transaction.atomic

@@ -32,7 +32,7 @@ ACTION_LABELS = {
 }
 SHARE_PERCENT = 50
 """The share of the contract's rate limit that a redrive uses by default. The rest is left for regular traffic."""
-DEFAULT_RATE_PER_MINUTE = 60
+DEFAULT_RATE_PER_MINUTE = 600
 """The default rate if the design states no limit."""
 FEW = 50
 """Up to so many messages are sent at once, without waves."""
@@ -217,12 +217,8 @@ class Route:
         return any(row.action in NO_RETRY for contract in self.contracts for row in contract.errors)
 
     @property
-    def no_clause_reason(self) -> str:
-        """Why the design says nothing about errors, or "" if it has an error table."""
-        if self.release is None:
-            return "No design is in force here."
-        has_table = any(contract.errors for contract in self.contracts)
-        return "" if has_table else "The design in force has no error table."
+    def has_error_table(self) -> bool:
+        return any(contract.errors for contract in self.contracts)
 
     def find_clause(self, status: str | None, code: str | None) -> Clause | None:
         """Return the clause for this error, or None if the design has none."""

@@ -14,7 +14,7 @@ from datetime import timedelta
 from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
-from registry.brokers import Broker, BrokerError, SendStatus
+from registry.brokers import Broker, BrokerBusy, BrokerError, SendingForbidden, SendStatus
 from registry.dead_letters import guarantees, restore_detection
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
@@ -22,7 +22,9 @@ from registry.dead_letters.content.source_schemas import bind_mask
 from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
-from registry.dead_letters.redrives.recovery import expire_attempts, presume_resolved
+from registry.dead_letters.redrives.recovery import expire_attempts
+from registry.dead_letters.redrives.results import decide_results
+from registry.dead_letters.redrives.round_trip import describe_doubt
 from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.watching import check_destinations
@@ -45,6 +47,7 @@ from registry.support.errors import locate_error
 log = logging.getLogger(__name__)
 SLICE_S = 4.0
 """How many seconds a worker processes one redrive before it turns to the others."""
+WAITING_FOR_BROKER = "Waiting for the broker."
 MAX_REASON_LENGTH = 400
 MAX_UNREAD = timedelta(minutes=5)
 """How long a redrive continues while its dead letter queue can't be read and new failures would go unnoticed."""
@@ -53,13 +56,13 @@ JobState = RedriveJob.State
 
 
 def drive() -> int:
-    """Run one cycle: mark attempts without a result as unknown, presume messages resolved, and continue all redrives.
+    """Run one cycle: mark attempts without a result as unknown, decide about sent messages, and continue all redrives.
     Return the number of messages sent.
     """
     restore_detection.pause_if_restored()
     expire_attempts()
     check_destinations()
-    presume_resolved()
+    decide_results()
     now = timezone.now()
     due = (
         RedriveJob.objects.needing_worker()
@@ -104,7 +107,6 @@ def advance(job_pk: int, *, seconds: float = SLICE_S) -> int:
 def _send_waves(lease: Lease, until: float) -> int:
     """Send messages at the allowed rate until none is left or the time is over. Return how many were sent."""
     job = lease.job
-    sent_count = 0
     if job.state not in (JobState.CANARY, JobState.RUNNING):
         return 0
     routes = load_routes(job)
@@ -118,32 +120,39 @@ def _send_waves(lease: Lease, until: float) -> int:
     shares = filter(None, (_compute_share(job, route) for route in routes))
     lease.share = min(shares, key=lambda share: share.per_minute, default=None)
     try:
-        with ExitStack() as stack:
-            clients = {
-                topic: stack.enter_context(connections.open(job.source.broker, topic, kind))
-                for topic, kind in job.topics.items()
-            }
-            while time.monotonic() < until and _wait_for_rate(lease.job, until):
-                if reason := find_stop_reason(lease.job):
-                    return stop(lease, reason)
-                claims = claim(lease, resends=resends)
-                if not claims:
-                    break
-                results = _send_all(clients, claims, lease)
-                settle_with_retries(results)
-                sent_count += sum(send_result.outcome != AttemptOutcome.NOT_SENT for send_result in results)
-                if failure_reason := next(
-                    (
-                        send_result.reason
-                        for send_result in results
-                        if send_result.outcome in (AttemptOutcome.NOT_SENT, AttemptOutcome.UNKNOWN)
-                    ),
-                    "",
-                ):
-                    raise BrokerError(failure_reason)
+        sent_count = _send_batches(lease, until, resends=resends)
+    except BrokerBusy as error:
+        return postpone(lease, f"{WAITING_FOR_BROKER} {error}")
     except BrokerError as error:
         return postpone(lease, str(error))
     return sent_count if sent_count and has_work(lease.job, resends=resends) else sent_count + advance_when_idle(lease)
+
+
+def _send_batches(lease: Lease, until: float, *, resends: bool) -> int:
+    """Raises BrokerError if the broker doesn't take a batch."""
+    job = lease.job
+    sent_count = 0
+    with ExitStack() as stack:
+        clients = {}
+        for topic, kind in job.topics.items():
+            clients[topic] = stack.enter_context(connections.open(job.source.broker, topic, kind))
+            clients[topic].check_accepting()
+        while time.monotonic() < until and _wait_for_rate(lease.job, until):
+            if reason := find_stop_reason(lease.job):
+                stop(lease, reason)
+                raise LostLease
+            claims = claim(lease, resends=resends)
+            if not claims:
+                break
+            results = _send_all(clients, claims, lease)
+            settle_with_retries(results)
+            for send_result in results:
+                if send_result.outcome in (AttemptOutcome.NOT_SENT, AttemptOutcome.UNKNOWN):
+                    raise BrokerError(send_result.reason)
+            sent_count += len(results)
+            if lease.job.setbacks:
+                RedriveJob.objects.filter(pk=job.pk).update(setbacks=0)
+    return sent_count
 
 
 def _find_wait_reason(job: RedriveJob, routes: list[Route]) -> str:
@@ -195,10 +204,17 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
             results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
             continue
         try:
-            outcome = clients[current_claim.attempt.destination or ""].send(current_claim.message)
+            client = clients[current_claim.attempt.destination or ""]
+            _record_doubt(client, current_claim)
+            outcome = client.send(current_claim.message)
             reason = _clean_answer(outcome.reason, current_claim)
             results.append(SendResult(current_claim, _RESULT_BY_STATUS[outcome.sent], reason, outcome.position))
             stop_reason = results[-1].reason if outcome.sent == SendStatus.UNKNOWN else ""
+        except SendingForbidden as error:
+            results.append(SendResult(current_claim, AttemptOutcome.REFUSED, str(error)))
+        except BrokerBusy as error:
+            stop_reason = truncate(f"{WAITING_FOR_BROKER} {error}", MAX_REASON_LENGTH)
+            results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
         except BrokerError as error:
             stop_reason = truncate(str(error), MAX_REASON_LENGTH)
             results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
@@ -207,6 +223,12 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
             stop_reason = _clean_answer(f"{type(unexpected_error).__name__}: {unexpected_error}", current_claim)
             results.append(SendResult(current_claim, AttemptOutcome.UNKNOWN, stop_reason))
     return results
+
+
+def _record_doubt(client: Broker, claim: Claim) -> None:
+    """A message never counts as processed if a second failure might not come back."""
+    if doubt := describe_doubt(claim.attempt.letter.source, client.trace_route(claim.message)):
+        RedriveItem.objects.filter(pk=claim.attempt.item_id).update(doubt=truncate(doubt, 500))
 
 
 def _clean_answer(answer: str, claim: Claim) -> str:

@@ -7,11 +7,12 @@ from django.db.models import Count, Max, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters.redrives import consumption, jobs
+from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
+from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED, IS_AWAITED
 from registry.services.validation import clean_remark, truncate
 from registry.support.errors import Conflict
 
@@ -22,7 +23,8 @@ MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
 MAX_STALL = timedelta(minutes=5)
 """How long the last wave continues while a message that it sent is unread."""
-WAITING_FOR_CONSUMER = "Waiting until the consumer has read the messages."
+WAITING_FOR_CONSUMER = "Waiting until the consumer has acknowledged the messages."
+WAITING_FOR_PERSON = "The broker can't show that the first messages were processed. Check that, then stop waiting."
 WAITING_FOR_FAILURES = "Waits until"
 WAITING_FOR_READ = "Waiting until the source's dead letters are read."
 LetterState = DeadLetter.State
@@ -122,12 +124,14 @@ def _is_over(counts: dict[str, int]) -> bool:
 
 
 def _begin_wave(job: RedriveJob) -> None:
-    """Start the next wave, once the messages sent were read, have had time to fail again, and the source was read
-    since.
+    """Start the next wave, once the messages sent were acknowledged, have had time to fail again, and the source
+    was read since.
     """
     awaited_items = _select_awaited(job)
     if awaited_items.filter(read_at__isnull=True).exists():
-        return _set_trouble(job, _describe_unread(job))
+        return _set_trouble(job, WAITING_FOR_CONSUMER)
+    if job.needs_evidence and awaited_items.exclude(IS_ACKNOWLEDGED).exists():
+        return _set_trouble(job, WAITING_FOR_PERSON)
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
         ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.source.returns_within_seconds))
         if ends_at > timezone.now():
@@ -146,22 +150,22 @@ def _begin_wave(job: RedriveJob) -> None:
 def describe_stalled_consumer(job: RedriveJob) -> str:
     """Return why the last wave waits for the consumer, or "" if it doesn't."""
     stalled_items = _select_awaited(job).filter(read_at__isnull=True, settled_at__lt=timezone.now() - MAX_STALL)
-    return _describe_unread(job) if stalled_items.exists() else ""
+    return WAITING_FOR_CONSUMER if stalled_items.exists() else ""
 
 
 def is_wait_skippable(job: RedriveJob) -> bool:
     is_sending = job.state in (JobState.CANARY, JobState.RUNNING)
-    return is_sending and job.trouble.startswith((WAITING_FOR_CONSUMER, WAITING_FOR_FAILURES))
+    return is_sending and job.trouble.startswith((WAITING_FOR_CONSUMER, WAITING_FOR_PERSON, WAITING_FOR_FAILURES))
 
 
 @transaction.atomic
 def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
-    """Continue without waiting for the messages sent so far. They aren't presumed processed any sooner."""
+    """Continue without waiting for the messages sent so far. They don't count as processed any sooner."""
     permissions.require_redrive_controller(by)
     reason = clean_remark("why", reason, required=True)
     locked_job = jobs.lock_job(job)
     if not is_wait_skippable(locked_job):
-        raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
+        raise Conflict("This retry isn't waiting for its messages now.", "Reload the page.")
     jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
     locked_job.wait_skipped_at = timezone.now()
     locked_job.trouble = ""
@@ -169,12 +173,9 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
 
 
 def _select_awaited(job: RedriveJob) -> QuerySet[RedriveItem]:
-    items = consumption.select_awaited().filter(job=job)
+    """Reopening a message that wasn't acknowledged doesn't end the wait for it."""
+    items = job.items.filter(IS_AWAITED | (Q(is_reopened=True) & ~IS_ACKNOWLEDGED))
     return items.filter(settled_at__gt=job.wait_skipped_at) if job.wait_skipped_at else items
-
-
-def _describe_unread(job: RedriveJob) -> str:
-    return f"{WAITING_FOR_CONSUMER} {job.consumer_note}".strip()
 
 
 def was_read(job: RedriveJob, at: datetime) -> bool:

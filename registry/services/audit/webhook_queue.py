@@ -73,6 +73,7 @@ KINDS: dict[str, str] = {
         "letter.archived",
         "letter.discarded",
         "letter.assigned",
+        "letter.marked_done",
         "letter.settled",
         "letter.noted",
         "letter.edited",
@@ -81,6 +82,7 @@ KINDS: dict[str, str] = {
         "redrive.deleted",
         "letter.downloaded",
         "letter.exported",
+        "redrive.rate_changed",
         "redrive.wait_skipped",
     )
 }

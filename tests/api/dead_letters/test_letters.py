@@ -9,7 +9,7 @@ from django.utils import timezone
 from api.dead_letters.letters import FILTERS
 from api.dead_letters.shapes import Age
 from registry.dead_letters import ledger
-from registry.dead_letters.redrives import jobs, recovery, returns
+from registry.dead_letters.redrives import jobs, results, returns
 from registry.dead_letters.redrives.route import Route
 from registry.dead_letters.redrives.selector import AGES, Selector
 from registry.models import (
@@ -194,7 +194,7 @@ def test_redrive_accepts_every_letter_list_filter(
     again = post(client, address, age="under-1d", reason="Mended", idempotency_key="11")
     assert (again.status_code, again.json()["id"]) == (201, RedriveJob.objects.get(idempotency_key="11").pk)
     other = post(client, address, age="under-7d", reason="Mended", idempotency_key="11")
-    assert (other.status_code, "another redrive" in other.json()["detail"]) == (409, True)
+    assert (other.status_code, "another retry" in other.json()["detail"]) == (409, True)
 
 
 def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, oncall: Person) -> None:
@@ -256,7 +256,7 @@ def test_consumer_reports_resolved_attempts(source: DeadLetterSource, token: str
     states = {letter.pk: letter.state for letter in DeadLetter.objects.all()}
     assert states == {attempt.letter_id: "resolved", other.letter_id: "published"}
     redriving.mark_read()
-    recovery.presume_resolved(at=timezone.now() + timedelta(days=1))
+    results.decide_results(at=timezone.now() + timedelta(days=1))
     progresses = [jobs.get_progress(redrive_attempt.item.job) for redrive_attempt in (attempt, other)]
     assert [(progress.resolved, progress.presumed_resolved) for progress in progresses] == [(1, 0), (0, 1)]
 

@@ -13,7 +13,7 @@ from django.db.models import F
 from django.utils import timezone
 from model_bakery import baker
 
-from registry.dead_letters.redrives import consumption, jobs, recovery, sending
+from registry.dead_letters.redrives import consumption, jobs, recovery, results, sending
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -117,7 +117,7 @@ def drive(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
         RedriveJob.objects.filter(pk=job.pk).update(next_send_at=None, rate_per_minute=60_000)
         idle_rounds = 0 if sending.advance(job.pk, seconds=1) else idle_rounds + 1
         mark_read()
-        recovery.presume_resolved(at=get_future_time())
+        results.decide_results(at=get_future_time())
         job.refresh_from_db()
         if job not in RedriveJob.objects.needing_worker() or idle_rounds == 8:
             break

@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry.brokers import BrokerMessage, Headers
 from registry.dead_letters import actions
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import gathering, jobs, leases, recovery, returns, sending, settling, waves
+from registry.dead_letters.redrives import gathering, jobs, leases, recovery, results, returns, sending, settling, waves
 from registry.dead_letters.redrives.returns import NO_LINEAGE, Lineage
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.support.errors import Conflict
@@ -97,8 +97,8 @@ def test_mismatched_redrive_headers_are_rejected_with_a_reason(
         returns.record_return(source, other_root, timezone.now()),
     ]
     assert lineages == [
-        Lineage(ignored_reason="Its headers name a redrive attempt that does not exist for this source."),
-        Lineage(ignored_reason="Its headers name a redrive attempt of another message."),
+        Lineage(ignored_reason="Its headers name a retry attempt that does not exist for this source."),
+        Lineage(ignored_reason="Its headers name a retry attempt of another message."),
     ]
     assert returns.record_return(source, BrokerMessage("1-1", b"{}"), timezone.now()) == NO_LINEAGE
     assert list_states(source) == ["published"]
@@ -443,10 +443,10 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     at = DeadLetter.objects.get().moved_at
     for read in (None, at + timedelta(seconds=source.returns_within_seconds - 1)):
         set_read_through(read)
-        assert recovery.presume_resolved(at=get_future_time()) == 0
+        assert results.decide_results(at=get_future_time()) == 0
     set_read_through(at + timedelta(seconds=source.returns_within_seconds))
-    assert recovery.presume_resolved(at=get_future_time()) == 1
-    assert DeadLetter.objects.get().why == "It did not fail again."
+    assert results.decide_results(at=get_future_time()) == 1
+    assert DeadLetter.objects.get().why == "Its consumer acknowledged it, and it did not fail again."
 
 
 @pytest.mark.slow
@@ -455,9 +455,9 @@ def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
 ) -> None:
     mark_read()
     DeadLetterSource.objects.update(is_active=False, read_through_at=None)
-    assert recovery.presume_resolved(at=get_future_time(days=source.retention_days - 1)) == 0
-    assert recovery.presume_resolved(at=get_future_time(days=source.retention_days)) == 1
-    assert DeadLetter.objects.get().why == "Its retention period ended before its dead letters were read again."
+    assert results.decide_results(at=get_future_time(days=source.retention_days - 1)) == 0
+    assert results.decide_results(at=get_future_time(days=source.retention_days)) == 0
+    assert DeadLetter.objects.get(state="uncertain").why == results.UNREAD_REASON
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.brokers import ELSEWHERE
 from registry.dead_letters import actions, edits
 from registry.dead_letters.connecting import connections
-from registry.dead_letters.redrives import claiming, gathering, jobs, leases, recovery, sending
+from registry.dead_letters.redrives import claiming, gathering, jobs, leases, results, sending
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import (
     DeadLetterSource,
@@ -96,7 +96,7 @@ def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, sta
         sending.advance(job.pk)
         counts.append(len(stream.read_ids()))
         mark_read()
-        recovery.presume_resolved(at=timezone.now() + timedelta(seconds=2))
+        results.decide_results(at=timezone.now() + timedelta(seconds=2))
     assert sorted(set(counts)) == [1, 11, 20]
     assert stream.read_ids() == [letter.wire_id for letter in letters]
 
@@ -114,14 +114,14 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     jobs.cancel(job, reason="It was odd", by=ops_on_call)
     assert list_states(source) == ["published", "open", "open"]
     progress = jobs.get_progress(job)
-    assert (progress.total, progress.sent, progress.cancelled, progress.waiting, progress.percent) == (3, 1, 2, 0, 100)
+    assert (progress.total, progress.sent, progress.cancelled, progress.waiting) == (3, 1, 2, 0)
     last = source.letters.get(state="published").moved_at
     mark_read()
-    assert jobs.load_outlook(job).presumed_at == last + timedelta(seconds=source.returns_within_seconds)
+    assert jobs.load_outlook(job).processed_at == last + timedelta(seconds=source.returns_within_seconds)
     assert drive(start_redrive()).state == "finished"
     # Messages of another redrive don't count.
     progress = jobs.get_progress(job)
-    assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).presumed_at) == (0, 1, None)
+    assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).processed_at) == (0, 1, None)
 
 
 @pytest.mark.slow
@@ -370,7 +370,7 @@ def test_same_idempotency_key_returns_the_same_redrive(source: DeadLetterSource,
     options: dict[str, Any] = {"reason": "Again", "idempotency_key": "once", "by": ops_on_call}
     job = jobs.create_draft(source, {"letters": [first.pk]}, **options)
     assert jobs.create_draft(source, Selector(letters=(first.pk,)), **options) == job
-    with pytest.raises(Conflict, match="used for another redrive"):
+    with pytest.raises(Conflict, match="used for another retry"):
         jobs.create_draft(source, {"letters": [second.pk]}, **options)
     assert RedriveJob.objects.count() == 1
 
@@ -429,6 +429,6 @@ def test_letter_that_does_not_return_is_presumed_resolved(
     letter = factories.create_letter(source)
     sending.advance(start_redrive(letter).pk)
     mark_read()
-    assert recovery.presume_resolved() == 0
-    assert recovery.presume_resolved(at=timezone.now() + timedelta(seconds=source.returns_within_seconds + 1)) == 1
+    assert results.decide_results() == 0
+    assert results.decide_results(at=timezone.now() + timedelta(seconds=source.returns_within_seconds + 1)) == 1
     assert list_states(source) == ["presumed_resolved"]

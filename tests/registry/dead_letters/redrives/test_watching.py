@@ -7,15 +7,14 @@ import pytest
 from django.db.models import F
 from django.utils import timezone
 
-from registry.dead_letters import actions, retention
-from registry.dead_letters.redrives import claiming, jobs, leases, read_back, recovery, sending, waves
+from registry.dead_letters import actions
+from registry.dead_letters.redrives import claiming, jobs, leases, read_back, results, sending, waves
 from registry.dead_letters.redrives.plan import estimate_seconds
 from registry.models import (
     Broker,
     DeadLetter,
     DeadLetterSource,
     Event,
-    Payload,
     Person,
     RedriveAttempt,
     RedriveItem,
@@ -37,6 +36,11 @@ def run_cycles(job: RedriveJob, count: int = 3) -> RedriveJob:
     return job
 
 
+def read_note(job: RedriveJob) -> str:
+    [(note, _)] = jobs.load_outlook(run_cycles(job)).notes
+    return note
+
+
 def let_time_pass(seconds: int) -> None:
     past = timedelta(seconds=seconds)
     RedriveItem.objects.update(read_at=F("read_at") - past, settled_at=F("settled_at") - past)
@@ -52,10 +56,9 @@ def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
 
 def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
-    assert run_cycles(job).trouble == (
-        "Waiting until the consumer has read the messages. The consumer group payment-workers has not read all of them."
-    )
-    assert recovery.presume_resolved(at=get_future_time()) == 0
+    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER
+    assert read_note(job) == "The consumer group payment-workers has not acknowledged it."
+    assert results.decide_results(at=get_future_time()) == 0
     assert len(stream.read_ids()) == 1
 
 
@@ -70,15 +73,15 @@ def test_wave_waits_a_short_time_after_the_message_was_read(job: RedriveJob, str
     assert len(stream.read_ids()) == 11
     stream.consume(count=4)
     run_cycles(job)
-    assert recovery.presume_resolved(at=get_future_time()) == 5
-    assert jobs.load_outlook(job).unread == 6
+    assert results.decide_results(at=get_future_time()) == 5
+    assert jobs.get_progress(job).unacknowledged == 6
     assert estimate_seconds(5_000, 60) == 5_000 + 2 * 30
 
 
 def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, stream: Stream) -> None:
     RedriveJob.objects.update(wave=2, state="running")
     let_time_pass(301)
-    assert run_cycles(job).trouble.startswith("Waiting until the consumer has read")
+    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER
     assert len(stream.read_ids()) == 1
     stream.consume()
     assert run_cycles(job).state == "finished"
@@ -86,9 +89,9 @@ def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, strea
 
 def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream: Stream) -> None:
     stream.client.xgroup_destroy(stream.name, "payment-workers")
-    assert run_cycles(job).trouble.endswith(f"The broker knows no consumer group payment-workers of {stream.name}.")
+    assert read_note(job).endswith(f"The broker knows no consumer group payment-workers of {stream.name}.")
     Broker.objects.update(url="redis://127.0.0.1:1/0")
-    assert "The broker doesn't say whether the messages were read. Redis is not responding" in run_cycles(job).trouble
+    assert "The broker doesn't say whether it was acknowledged. Redis is not responding" in read_note(job)
 
 
 def test_user_can_stop_waiting_for_one_wave(
@@ -101,15 +104,8 @@ def test_user_can_stop_waiting_for_one_wave(
         waves.skip_wait(job, reason="A second click", by=ops_on_call)
     run_cycles(job, 5)
     assert len(stream.read_ids()) == 11
-    assert recovery.presume_resolved(at=get_future_time()) == 0
+    assert results.decide_results(at=get_future_time()) == 0
     assert Event.objects.get(kind="redrive.wait_skipped").details["why"] == "It is in their log"
-
-
-def test_unread_message_stays_sent_when_its_content_expires(job: RedriveJob) -> None:
-    later = get_future_time(days=31)
-    assert recovery.presume_resolved(at=later) == 0
-    assert retention.expire(job.source, later, 100) == 1
-    assert not Payload.objects.filter(letter=DeadLetter.objects.get(state="published")).exists()
 
 
 class TestDesignWithoutGroups:
@@ -120,14 +116,15 @@ class TestDesignWithoutGroups:
         return document
 
     def test_groups_of_the_broker_are_waited_for(self, job: RedriveJob) -> None:
-        assert "payment-workers has not read" in job.trouble
+        assert "payment-workers has not acknowledged" in read_note(job)
 
-    def test_without_any_group_only_time_counts_and_the_history_says_so(self, job: RedriveJob, stream: Stream) -> None:
+    def test_without_any_group_the_result_is_unknown(self, job: RedriveJob, stream: Stream) -> None:
         stream.client.xgroup_destroy(stream.name, "payment-workers")
-        assert run_cycles(job).consumer_note.startswith("It is unknown whether a consumer reads the messages.")
-        assert recovery.presume_resolved(at=get_future_time()) == 1
-        letter = DeadLetter.objects.get(state="presumed_resolved")
-        assert letter.why == "It did not fail again. It is unknown whether a consumer read it."
+        let_time_pass(601)
+        run_cycles(job)
+        assert results.decide_results(at=get_future_time()) == 0
+        letter = DeadLetter.objects.get(state="uncertain")
+        assert letter.why == "Neither the design nor the broker names a consumer group."
 
 
 @pytest.fixture

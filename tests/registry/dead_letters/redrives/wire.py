@@ -7,7 +7,8 @@ from urllib.parse import parse_qsl, urlsplit
 
 from tests.registry.dead_letters.brokers.lines import Port
 
-COMMAND = b"XADD"
+COMMAND = b"NOMKSTREAM\r\n$1\r\n*"
+"""The part of an XADD that adds an entry."""
 
 
 class ValkeyProxy(Port):

@@ -1,0 +1,132 @@
+"""A sent message is only done with evidence. Without it, a person decides."""
+
+import pytest
+from django.urls import reverse
+from django.utils import timezone
+
+from registry.brokers import ATTEMPT, BrokerMessage
+from registry.dead_letters import retention
+from registry.dead_letters.redrives import jobs, results, returns, waves
+from registry.models import DeadLetterSource, RedriveJob
+from registry.support.errors import NotAllowed
+from tests import letters
+from tests.console.browsing import browse, form, text
+from tests.registry.dead_letters.redrives.redriving import get_future_time, list_states
+from tests.registry.dead_letters.redrives.test_watching import let_time_pass, run_cycles
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def letter(source, start_redrive):
+    """A message that was sent."""
+    sent_letter = letters.create_letter(source, body=b'{"order": 1, "total": 2.50}', key=b"a", ordering_key="a")
+    assert run_cycles(start_redrive()).state == "finished"
+    return sent_letter
+
+
+def wait(seconds=601):
+    job = run_cycles(RedriveJob.objects.latest("pk"), 1)
+    let_time_pass(seconds)
+    return run_cycles(job)
+
+
+def test_unknown_result_keeps_its_content_and_a_late_acknowledgement_counts(letter, source, stream):
+    wait()
+    assert list_states(source) == ["uncertain"]
+    assert retention.expire(source, get_future_time(days=90), 100) == 0
+    stream.consume()
+    wait()
+    assert list_states(source) == ["presumed_resolved"]
+
+
+def test_consumer_can_still_report_it(letter, source):
+    wait()
+    assert returns.resolve(source.integration, [letter.redrive_attempts.get().pk]) == 1
+
+
+@pytest.mark.parametrize("accident", ["trimmed", "deleted", "dead letters dropped"])
+def test_message_that_the_group_only_passed_is_not_done(letter, source, stream, accident):
+    if accident == "trimmed":
+        stream.client.xtrim(stream.name, maxlen=0, approximate=False)
+    elif accident == "deleted":
+        stream.client.delete(stream.name)
+        stream.client.xgroup_create(stream.name, "payment-workers", mkstream=True)
+    else:
+        DeadLetterSource.objects.update(skipped_at=timezone.now())
+    stream.client.xadd(stream.name, {"body": "a later message"})
+    stream.consume()
+    wait()
+    assert results.decide_results(at=get_future_time()) == 0
+    assert list_states(source) == ["uncertain"]
+
+
+@pytest.mark.parametrize(("act", "state"), [("all_done", "presumed_resolved"), ("all_reopened", "open")])
+def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory, act, state):
+    browser, url = browse(ops_on_call), reverse("redrive", args=[wait().pk])
+    fields = form(browser.get(url), "unknown-results") | {"act": act, "note": "I read their log"}
+    assert browse(mallory).post(url, fields).status_code == 403
+    assert browser.post(url, fields | {"note": ""}).status_code == 400
+    assert browser.post(url, fields).status_code == 302
+    assert list_states(source) == [state]
+
+
+def test_second_retry_is_judged_by_itself(letter, source, stream, ops_on_call, start_redrive):
+    first_job = wait()
+    browser, url = browse(ops_on_call), reverse("letter", args=[letter.pk])
+    assert "Sent, result unknown. The consumer group payment-workers has not acknowledged it" in text(browser.get(url))
+    assert browser.post(url, {"act": "retry"})["Location"] == reverse(
+        "redrive-new", args=[source.pk], query={"letters": letter.pk}
+    )
+    run_cycles(start_redrive())
+    assert list_states(source) == ["published"]
+    stream.consume()
+    assert (jobs.get_progress(wait()).processed, jobs.get_progress(first_job).processed) == (1, 0)
+
+
+def test_unknown_result_does_not_hold_back_its_key(letter, source, start_redrive):
+    wait()
+    letters.create_letter(source, key=b"a", ordering_key="a")
+    assert run_cycles(start_redrive()).state == "finished"
+
+
+@pytest.mark.parametrize(
+    ("body", "key", "state"),
+    [
+        (b'{"order": 1, "total": 2.50}', b"a", "returned"),
+        (b'{"total":2.5,"order":1,"error":"No price","failedAt":7}', None, "returned"),
+        (b'{"order": 1, "total": 2.50}', b"b", "published"),
+        (b'{"order": 2, "total": 2.50}', b"a", "published"),
+    ],
+)
+def test_second_failure_is_recognized_without_headers(letter, source, body, key, state):
+    letters.collect(source, BrokerMessage("900", body, key=key))
+    assert list_states(source) == [state, "open"]
+
+
+def test_changed_message_with_the_attempt_number_leaves_the_result_unknown(letter, source, stream):
+    letters.collect(source, BrokerMessage("900", b"changed", ((ATTEMPT, str(letter.redrive_attempts.get().pk)),)))
+    stream.consume()
+    wait()
+    assert list_states(source) == ["uncertain", "open"]
+
+
+@pytest.mark.parametrize(("needs_evidence", "trouble"), [(True, waves.WAITING_FOR_PERSON), (False, "")])
+def test_without_evidence_only_a_person_is_asked_and_a_program_sees_the_end(
+    source, stream, start_redrive, needs_evidence, trouble
+):
+    job = run_cycles(start_redrive(*(letters.create_letter(source) for _ in range(3)), needs_evidence=needs_evidence))
+    job.items.update(doubt="The broker would drop a second failure.")
+    stream.consume()
+    job = wait()
+    assert (job.trouble, job.state == "finished") == (trouble, not needs_evidence)
+
+
+def test_rate_of_a_running_retry_is_changed(source, start_redrive, ops_on_call):
+    job = start_redrive(letters.create_letter(source), rate_per_minute=10)
+    browser, url = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    assert "Write 1 to" in text(browser.post(url, {"act": "change_rate", "rate_per_minute": "fast"}))
+    assert "Rate 90 per minute" in text(browser.post(url, {"act": "change_rate", "rate_per_minute": "90"}, follow=True))
+    RedriveJob.objects.update(needs_second=True)
+    with pytest.raises(NotAllowed):
+        jobs.change_rate(job, 91, by=ops_on_call)
