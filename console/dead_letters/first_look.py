@@ -21,6 +21,7 @@ from registry.access import permissions
 from registry.brokers import BROKERS, BrokerError
 from registry.dead_letters import design_drafts
 from registry.dead_letters.collection import first_look
+from registry.dead_letters.collection.reading_modes import describe_risk
 from registry.dead_letters.connecting import places
 from registry.models import Broker, DeadLetterSource, Person, Team
 from registry.support.errors import Conflict, Invalid
@@ -93,7 +94,9 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
         "broker": broker,
         "form": form,
         "effects": BROKERS[broker.kind].look_risk,
-        "take_over_risk": BROKERS[broker.kind].consume_risk if may_take_over else "",
+        "take_over_risk": " ".join([BROKERS[broker.kind].consume_risk, *BROKERS[broker.kind].consume_notes.values()])
+        if may_take_over
+        else "",
         "has_teams": permissions.may_manage_catalog(by) or Team.objects.exists(),
         "may_edit_broker": permissions.may_manage_catalog(by),
     }
@@ -112,7 +115,7 @@ def look(request: PageRequest, source: int) -> HttpResponse:
     may_keep = permissions.may_manage_sources(by, letter_source.owner)
     context: dict[str, Any] = {
         "source": letter_source,
-        "take_over_risk": BROKERS[letter_source.broker.kind].consume_risk if may_keep else "",
+        "take_over_risk": describe_risk(letter_source, DeadLetterSource.Mode.CONSUME) if may_keep else "",
         "can_look": first_look.can_look(letter_source),
         "effects": BROKERS[letter_source.broker.kind].look_risk,
         "max_messages": first_look.MAX_MESSAGES,

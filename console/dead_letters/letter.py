@@ -10,6 +10,7 @@ from django.contrib import messages
 from django.db.models import Q
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
@@ -44,7 +45,7 @@ BLANK_ROWS = 2
 TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 """The header of W3C Trace Context, with the ID of the trace."""
 State = DeadLetter.State
-DECIDABLE_STATES = (State.OPEN, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
+DECIDABLE_STATES = (State.OPEN, State.PUBLISHED, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 """The states in which a user can decide about a message and give a reason."""
 
 
@@ -181,6 +182,9 @@ def _apply_action(request: PageRequest, dead_letter: DeadLetter, by: Person) -> 
     elif action in ("arrived", "lost"):
         settled = actions.settle_uncertain(dead_letter, arrived=action == "arrived", reason=reason, by=by)
         messages.success(request, f"It {actions.SETTLED_LABELS[settled.state]}.")
+    elif action == "retry":
+        actions.reopen(dead_letter.source, [dead_letter.pk], reason=reason or "To retry it.", by=by)
+        return redirect(reverse("redrive-new", args=[dead_letter.source_id], query={"letters": dead_letter.pk}))
     elif action in ACTIONS:
         new_state, apply = ACTIONS[action]
         changed = apply(dead_letter.source, [dead_letter.pk], reason, by)
@@ -250,7 +254,11 @@ def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
     """Return all dead letters of the same message, oldest first, or an empty list if it failed only once."""
     root = dead_letter.root_id or dead_letter.pk
     relatives = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
-    rows = list(relatives.only("state", "moved_by_id", "died_at", "parent_id", "error_class", "reason")[:MAX_LINEAGE])
+    rows = list(
+        relatives.only("state", "is_result_unknown", "moved_by_id", "died_at", "parent_id", "error_class", "reason")[
+            :MAX_LINEAGE
+        ]
+    )
     return rows if len(rows) > 1 else []
 
 

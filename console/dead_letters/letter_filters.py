@@ -35,7 +35,7 @@ LABELS: Mapping[str, str] = {
     "assignee": "Assigned",
     "since": "Failed after",
     "until": "Failed before",
-    "group": "Group",
+    "group": "Cause",
     "wire_id": "Id",
     "letters": "Messages",
 }

@@ -3,18 +3,18 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from console.dead_letters.statuses import STATUSES
+from console.dead_letters.statuses import MARKED_DONE, RESULT_UNKNOWN, STATUSES
 from registry.models import DeadLetter, LetterMove, RedriveAttempt
 
 State = DeadLetter.State
 AttemptState = RedriveAttempt.State
 STATE_TEXTS: Mapping[str, str] = {
-    State.QUEUED: "added to a redrive",
+    State.QUEUED: "added to a retry",
     State.PUBLISHING: "being sent",
     State.PUBLISHED: "confirmed by the broker",
     State.UNCERTAIN: "delivery uncertain",
     State.RESOLVED: "processed, as reported by its consumer",
-    State.PRESUMED_RESOLVED: "presumed processed: did not fail again in time",
+    State.PRESUMED_RESOLVED: "counted as processed",
     State.RETURNED: "failed again",
     State.PARKED: "held back",
     State.ARCHIVED: "no retry is planned",
@@ -23,9 +23,9 @@ STATE_TEXTS: Mapping[str, str] = {
 }
 OPENING_TEXTS: Mapping[str, str] = {
     "": "collected",
-    State.QUEUED: "removed from its redrive",
+    State.QUEUED: "removed from its retry",
     State.PUBLISHING: "not sent",
-    State.UNCERTAIN: "not delivered",
+    State.UNCERTAIN: "open again",
     State.PARKED: "reopened",
     State.ARCHIVED: "reopened",
     State.PRESUMED_RESOLVED: "reopened",
@@ -57,6 +57,10 @@ def describe_outcome(attempt: RedriveAttempt) -> str:
 
 
 def _describe_move(move: LetterMove) -> str:
+    if (move.was, move.became) == (State.PUBLISHED, State.UNCERTAIN):
+        return RESULT_UNKNOWN
+    if move.became == State.PRESUMED_RESOLVED and move.by_id:
+        return MARKED_DONE
     if move.was == "" and move.became != State.OPEN:
         return f"collected, and {STATE_TEXTS.get(move.became, move.became)}"
     return OPENING_TEXTS.get(move.was, "open") if move.became == State.OPEN else STATE_TEXTS.get(move.became, "")

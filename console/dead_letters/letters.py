@@ -65,6 +65,7 @@ ACTIONS: Mapping[str, tuple[str, Action]] = {
     "park": ("set aside", lambda source, keys, reason, by: actions.park(source, keys, reason=reason, by=by)),
     "reopen": ("open again", lambda source, keys, reason, by: actions.reopen(source, keys, reason=reason, by=by)),
     "archive": ("set aside", lambda source, keys, reason, by: actions.archive(source, keys, reason=reason, by=by)),
+    "done": ("done", lambda source, keys, reason, by: actions.mark_done(source, keys, reason=reason, by=by)),
     "take": ("assigned to you", lambda source, keys, reason, by: actions.assign(source, keys, to=by, by=by)),
     "leave": ("assigned to no one", lambda source, keys, reason, by: actions.assign(source, keys, to=None, by=by)),
 }
@@ -126,7 +127,7 @@ def source(request: PageRequest, source: int) -> HttpResponse:
             key: charts.draw_trend(trend)
             for key, trend in trends.load_group_trends(row.pk for row in page.rows).items()
         },
-        "silence": route.no_clause_reason,
+        "has_error_table": route.has_error_table,
         "clauses": find_clauses(route, [group.newest for group in page.rows if group.newest]),
         "states": states,
         "counted_up_to": MAX_COUNT,
@@ -173,6 +174,7 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
         "max_counted": MAX_COUNTED,
         "menus": letter_filters.build_menus(letter_source, filters),
         "may_redrive": may_redrive,
+        "has_sent_letters": letter_source.letters.of_state(State.PUBLISHED, State.UNCERTAIN).exists,
         "may_redrive_all": may_redrive and letter_source.reads and filters.state in ("", State.OPEN),
         "fixed": {edit.letter_id: edit for edit in edits.select_newest([row.pk for row in listing.page.rows])},
         "refused": list_problems(refusal) if refusal else [],

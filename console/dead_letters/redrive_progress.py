@@ -7,7 +7,7 @@ from django.utils.safestring import SafeString
 
 from registry.dead_letters.redrives.jobs import WAVES, Progress
 from registry.dead_letters.redrives.route import is_few
-from registry.models import RedriveJob
+from registry.models import DeadLetter, RedriveItem, RedriveJob
 
 WIDTH, HEIGHT = 1_000, 10
 WAVE_NAMES = ("One message", "Ten more", "The rest")
@@ -37,7 +37,12 @@ class Wave:
 def build_segments(progress: Progress) -> tuple[Segment, ...]:
     """Return the number of messages in each state, in the order of processing, with skipped ones last."""
     return (
-        Segment("sent", "Sent", progress.sent, "done"),
+        Segment("processed", "Processed", progress.processed, "done"),
+        Segment("acknowledged", "Acknowledged", progress.acknowledged, "outline"),
+        Segment("came_back", "Failed again", progress.came_back, "down"),
+        Segment("result_unknown", "Sent, result unknown", progress.result_unknown, "warning"),
+        Segment("reopened", "Reopened", progress.reopened, "past"),
+        Segment("unacknowledged", "Sent", progress.unacknowledged, "half"),
         Segment("sending", "Sending", progress.sending, "half"),
         Segment("uncertain", "Uncertain", progress.uncertain, "warning"),
         Segment("refused", "Refused", progress.refused, "error"),
@@ -47,13 +52,33 @@ def build_segments(progress: Progress) -> tuple[Segment, ...]:
     )
 
 
-def build_outcomes(progress: Progress) -> tuple[Segment, ...]:
-    """Return the known outcomes of the messages that were sent."""
-    return (
-        Segment("resolved", "Processed", progress.resolved, "done"),
-        Segment("presumed_resolved", "Presumed processed", progress.presumed_resolved, "outline"),
-        Segment("came_back", "Failed again", progress.came_back, "down"),
+def build_headline(progress: Progress) -> str:
+    """Name the furthest step that any message has reached."""
+    steps = (
+        (progress.processed, "processed"),
+        (progress.acknowledged, "acknowledged by the consumer"),
+        (progress.came_back, "failed again"),
+        (progress.result_unknown, "sent, result unknown"),
     )
+    count, step = next(((count, step) for count, step in steps if count), (progress.sent, "sent"))
+    return f"{count:,} of {progress.total:,} {step}"
+
+
+def describe_item(item: RedriveItem) -> tuple[str, str]:
+    """Return the style and the words of an item's badge."""
+    if item.came_back:
+        return "refused", "Failed again"
+    if item.state != RedriveItem.State.SENT:
+        return item.state, item.get_state_display()
+    if item.is_reopened:
+        return "skipped", "Reopened"
+    if item.letter.is_result_unknown:
+        return "uncertain", "Sent, result unknown"
+    if item.letter.state in (DeadLetter.State.RESOLVED, DeadLetter.State.PRESUMED_RESOLVED):
+        return "done", "Marked as done" if item.letter.moved_by_id else "Processed"
+    if item.read_at and not item.is_read_assumed and not item.doubt:
+        return "done", "Acknowledged"
+    return "sending", "Sent"
 
 
 def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:

@@ -1,27 +1,26 @@
 """The page of one redrive, and the list of all."""
 
 from collections.abc import Callable, Mapping
-from datetime import timedelta
 from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
-from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
-from console.dead_letters.forms import read_line
+from console.dead_letters.forms import read_line, read_rate
 from console.error_pages import describe_error, get_status
 from console.listings import read_cursor
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import actions
-from registry.dead_letters.redrives import consumption, jobs, waves
+from registry.dead_letters.redrives import jobs, waves
+from registry.design.quantities.plurals import format_count
 from registry.models import (
     DeadLetter,
     Person,
@@ -35,10 +34,15 @@ MAX_ACTIVE = 50
 MAX_NAMES = 6
 ITEMS_PER_PAGE = 25
 EDITED = "edited"
-REFRESH_GRACE = timedelta(minutes=1)
-"""How long the page of a finished redrive keeps refreshing after its last message could have returned."""
+OTHER_FILTERS = {
+    EDITED: "Edited",
+    "sent": "Sent",
+    "resolved": "Reported as processed",
+    "presumed_resolved": "Counted as processed",
+}
 SETTLE_ACTIONS = ("arrived", "lost")
 SETTLE_ALL_ACTIONS = ("all_arrived", "all_lost")
+UNKNOWN_RESULT_ACTIONS = ("all_done", "all_reopened")
 SETTLE_LABEL = "How do you know?"
 ItemState = RedriveItem.State
 Action = Callable[[RedriveJob, Person, str], str]
@@ -88,20 +92,19 @@ _RELATED = ("source__integration", "source__broker__environment", "requested_by"
 def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> dict[str, Any]:
     progress = jobs.get_progress(job)
     parts = redrive_progress.build_segments(progress)
-    outcomes = redrive_progress.build_outcomes(progress)
-    labels = {segment.state: segment.label for segment in (*parts, *outcomes)} | {EDITED: "Edited"}
+    labels = {segment.state: segment.label for segment in parts} | OTHER_FILTERS
     show = request.GET.get("show", "") if request.GET.get("show") in labels else ""
     items = RedriveItem.objects.filter(job=job).select_related("letter", "edit__by")
     items = items.defer("letter__facts", "edit__body", "edit__headers")
     edited = items.filter(edit__isnull=False)
     if show == EDITED:
         items = edited
+    elif show == "processed":
+        items = items.filter(jobs.PROGRESS_FILTERS["resolved"] | jobs.PROGRESS_FILTERS["presumed_resolved"])
     elif show:
         items = items.filter(jobs.PROGRESS_FILTERS[show])
     is_over = job.state in jobs.ENDED
-    now = timezone.now()
-    outlook = jobs.load_outlook(job) if is_over else jobs.Outlook(0, None)
-    until = outlook.presumed_at
+    page = paginate(items, order="position", cursor=read_cursor(request.GET), size=ITEMS_PER_PAGE)
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
     may_redrive = permissions.may_redrive(by)
     may_second = not is_over and permissions.may_approve_redrive(by, job)
@@ -118,13 +121,11 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "source": job.source,
         "progress": progress,
         "parts": parts,
-        "outcomes": outcomes if progress.sent else (),
+        "headline": redrive_progress.build_headline(progress),
         "waves": redrive_progress.build_waves(job, progress),
         "is_over": is_over,
-        "may_return_until": until if until and now < until else None,
-        "unread": outlook.unread,
-        "is_reading_unknown": job.consumer_note.startswith(consumption.UNKNOWN_NOTE),
-        "refreshes": not is_over or bool(outlook.unread) or (until is not None and now < until + REFRESH_GRACE),
+        "outlook": jobs.load_outlook(job) if progress.awaited or progress.result_unknown else None,
+        "refreshes": not is_over or bool(progress.awaited or progress.result_unknown),
         "may_act": any(allowed.values()),
         "may_settle": may_redrive,
         "may_read": may_redrive or permissions.may_read_messages(by, job.source_id),
@@ -134,7 +135,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "show": show,
         "filter_label": labels.get(show, ""),
         "has_edited": awaits_approval and edited.exists(),
-        "page": paginate(items, order="position", cursor=read_cursor(request.GET), size=ITEMS_PER_PAGE),
+        "page": page,
+        "rows": [(item, *redrive_progress.describe_item(item)) for item in page.rows],
     }
 
 
@@ -151,14 +153,19 @@ def _build_error_context(error: DomainError, posted: QueryDict, status_context: 
     label = SETTLE_LABEL if letter or is_for_all else status_context["note_label"]
     uncertain = {row.letter_id for row in status_context["page"].rows if row.state == ItemState.UNCERTAIN}
     field: str | int
-    if is_for_all:
+    if posted.get("act") in UNKNOWN_RESULT_ACTIONS:
+        field, has_field, label = "unknown", status_context["progress"].result_unknown, SETTLE_LABEL
+    elif posted.get("act") == "change_rate":
+        field, has_field = "rate", True
+    elif is_for_all:
         field, has_field = "all", status_context["may_settle"] and status_context["progress"].uncertain > 1
     elif letter:
         field, has_field = letter, status_context["may_settle"] and letter in uncertain
     else:
         field, has_field = "note", status_context["may_act"]
     return {
-        "refused": describe_error(error, {"why": label, "note": label}),
+        "refused": describe_error(error, {"why": label, "note": label, "rate_per_minute": "Rate"}),
+        "typed_rate": posted.get("rate_per_minute", ""),
         "note": posted.get("note", ""),
         "typed_in": field,
         "wrong": field if isinstance(error, Invalid) else None,
@@ -178,6 +185,15 @@ def _apply_action(job: RedriveJob, by: Person, posted: QueryDict) -> str:
         seen = parse_number(posted.get("seen", "")) or 0
         count = actions.settle_all_uncertain(job, arrived=arrived, seen=seen, reason=note, by=by)
         return f"{count:,} messages are marked as {'delivered' if arrived else 'not delivered'}."
+    if action in UNKNOWN_RESULT_ACTIONS:
+        is_done = action == "all_done"
+        seen = parse_number(posted.get("seen", "")) or 0
+        count = actions.decide_unknown_results(job, is_done=is_done, seen=seen, reason=note, by=by)
+        return f"{format_count(count, 'message is', 'messages are')} {'done' if is_done else 'open again'}."
+    if action == "change_rate":
+        rate = read_rate(posted) or 0
+        jobs.change_rate(job, rate, by=by)
+        return f"It now sends up to {rate:,} a minute."
     if action not in _ACTIONS:
         raise DomainError("Unknown action.", "Use one of the buttons of this page.")
     return _ACTIONS[action](job, by, note)

@@ -1,4 +1,4 @@
-"""The five states that people see. The database and the API have twelve, which a note tells apart."""
+"""The six states that people see. The database and the API have twelve, which a note tells apart."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -9,11 +9,14 @@ from registry.models import DeadLetter
 from registry.models.dead_letters.letters import IS_UNDECIDED
 
 State = DeadLetter.State
+RESULT_UNKNOWN = "sent, result unknown"
+MARKED_DONE = "marked as done by hand"
 LABELS: Mapping[str, str] = {
     "open": "Open",
     "retrying": "Retrying",
     "set_aside": "Set aside",
     "done": "Done",
+    "failed_again": "Failed again",
     "discarded": "Discarded",
 }
 STATUSES: Mapping[str, tuple[str, str]] = {
@@ -25,8 +28,8 @@ STATUSES: Mapping[str, tuple[str, str]] = {
     State.PARKED: ("set_aside", ""),
     State.ARCHIVED: ("set_aside", ""),
     State.RESOLVED: ("done", ""),
-    State.PRESUMED_RESOLVED: ("done", "presumed: it did not fail again"),
-    State.RETURNED: ("done", "failed again, as a new message"),
+    State.PRESUMED_RESOLVED: ("done", "it did not fail again"),
+    State.RETURNED: ("failed_again", "a new message continues it"),
     State.DISCARDED: ("discarded", ""),
     State.EXPIRED: ("discarded", "expired"),
 }
@@ -36,6 +39,10 @@ STATUSES: Mapping[str, tuple[str, str]] = {
 def describe(letter: DeadLetter) -> tuple[str, str]:
     if letter.state == State.PARKED and letter.is_undecided:
         return "open", "held: reopen it to retry"
+    if letter.state == State.UNCERTAIN and letter.is_result_unknown:
+        return "open", RESULT_UNKNOWN
+    if letter.state == State.PRESUMED_RESOLVED and letter.moved_by_id:
+        return "done", MARKED_DONE
     return STATUSES[letter.state]
 
 

@@ -67,6 +67,7 @@ _STATES |= {
     "finished": ("is-good", "done"),
     "cancelled": ("is-out", "cross"),
     "retrying": ("is-warn", "dashed"),
+    "failed_again": ("is-out", "down"),
     "set_aside": ("is-out", "past"),
     "done": ("is-good", "done"),
     "discarded": ("is-out", "cross"),

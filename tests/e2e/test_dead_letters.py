@@ -10,7 +10,7 @@ from django.urls import reverse
 from django.utils import timezone
 from playwright.sync_api import BrowserContext, expect
 
-from registry.dead_letters import edits, sources
+from registry.dead_letters import edits, ledger, sources
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
@@ -60,7 +60,7 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     job = RedriveJob.objects.get()
     sending.advance(job.pk)
     page.evaluate("document.activeElement.blur()")
-    expect(page.get_by_role("heading", level=1)).to_contain_text("Finished", timeout=15_000)
+    expect(page.get_by_role("heading", level=1)).to_contain_text("Sent", timeout=15_000)
     expect(page.get_by_role("img", name="1 sent")).to_be_visible()
     assert [(message["message-id"], message["body"]) for message in stream.messages()] == [("evt-7", '{"order": 7}')]
 
@@ -121,6 +121,10 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     states = [RedriveJob.objects.get(pk=job.pk).state for job in (finished, running, waiting)]
     assert states == ["finished", "canary", "awaiting_approval"]
     selecting = redriving.start_redrive(source, letters.create_letter(source), by=ada)
+    finished.items.update(broker_note="The consumer group payment-workers has not acknowledged it.")
+    ledger.mark_result_unknown([keyed.pk], reason="It wasn't acknowledged in time.")
+    envelope = letters.create_letter(source, body=b'{"originalMessage": {"order": 1}, "error": "No price"}')
+    plain = letters.create_letter(source, headers=[("tenant", "nl")])
     # Create an urgent problem for the home page.
     DeadLetterSource.objects.update(open_since=timezone.now() - timedelta(days=2), trouble="Redis is not responding")
     slug = letters.get_integration(source).slug
@@ -141,6 +145,11 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "letter-fixed-edit": reverse("letter-edit", args=[fixed.pk]),
         "plan-fixed": reverse("redrive-new", args=[source.pk], query={"letters": fixed.pk}),
         "plan": reverse("redrive-new", args=[source.pk], query={"letters": unprocessable.pk}),
+        "plan-envelope": reverse(
+            "redrive-new", args=[source.pk], query={"letters": [envelope.pk, plain.pk], "to:none": source.topic}
+        ),
+        "conventions-suggested": reverse("source-conventions", args=[source.pk], query={"suggest": 1}),
+        "letter-unknown": reverse("letter", args=[keyed.pk]),
         "redrive": reverse("redrive", args=[selecting.pk]),
         "redrive-running": reverse("redrive", args=[running.pk]),
         "redrive-finished": reverse("redrive", args=[finished.pk]),

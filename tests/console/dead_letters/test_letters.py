@@ -382,13 +382,12 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     assert "Old No open messages." in page_text
 
 
-def test_missing_design_notice_appears_once(catalog: Any, ann: Person, by_ann: Client) -> None:
+def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: Person, by_ann: Client) -> None:
     bare = integrations.create(name="Bare", slug="bare", document=letters.build_document(), by=ann)
     source = letters.create_source(bare, letters.create_broker(Environment.objects.get(slug="production")))
     for error in ("One", "Two"):
         letters.create_letter(source, error_class=error)
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
-    assert page_text.count("No design is in force here") == 1
     assert "Not covered by the design" not in page_text
 
 

@@ -11,7 +11,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.dead_letters import edits, ledger
-from registry.dead_letters.redrives import jobs, recovery, sending
+from registry.dead_letters.redrives import jobs, recovery, results, sending
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -95,7 +95,7 @@ def test_plan_previews_the_redrive_without_starting(
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = browse(ops_on_call)
-    with QueryLimit(30):
+    with QueryLimit(32):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
@@ -115,7 +115,7 @@ def test_plan_previews_the_redrive_without_starting(
 def test_plan_describes_its_selection(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
     page_text = text(browse(ops_on_call).get(build_plan_url(source, group=letter.group_id)))
-    assert f"Group: {letter.group}" in page_text
+    assert f"Cause: {letter.group}" in page_text
 
 
 @pytest.mark.slow
@@ -218,7 +218,7 @@ def test_critical_redrive_requires_second_approver(
     assert (response.status_code, "Otto Ops requested it" in text(response)) == (403, True)
     client = browse(zoe)
     assert "Awaiting your approval 1" in text(client.get(reverse("redrives")))
-    assert "Redrive 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
+    assert "Retry 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
     approved_page = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
     assert "Approved. Sending starts now." in text(approved_page)
     job.refresh_from_db()
@@ -335,19 +335,15 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(
         address = reverse("redrive", args=[job.pk])
         with limit:
             page = client.get(address)
-    assert "30 sent messages are not known to be read yet." in text(page)
+    assert "30 of 30 sent" in text(page)
     read_at = timezone.now()
     job.items.update(read_at=read_at)
     page, until = client.get(address), read_at + timedelta(seconds=600)
-    assert f"Messages may still fail again until {until:%H:%M} UTC" in text(page).replace(f"{until:%-d %b}, ", "")
+    assert "30 of 30 acknowledged by the consumer" in text(page) and f"{until:%H:%M}" in text(page)
     assert 'hx-trigger="every 15s"' in page.content.decode()
-    for seconds, refreshes in ((630, True), (700, False)):
-        job.items.update(read_at=timezone.now() - timedelta(seconds=seconds))
-        page = client.get(address)
-        assert ("may still fail again" in text(page), "data-refreshes" in page.content.decode()) == (
-            False,
-            refreshes,
-        )
+    results.decide_results(at=until)
+    page = client.get(address)
+    assert "30 of 30 processed" in text(page) and "data-refreshes" not in page.content.decode()
 
 
 @pytest.mark.slow
@@ -362,18 +358,19 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     ledger.move(returned, DeadLetter.State.RETURNED)
     job.items.filter(letter=returned).update(came_back=True)
     redriving.mark_read()
-    recovery.presume_resolved(at=redriving.get_future_time())
+    results.decide_results(at=redriving.get_future_time())
     client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "4 sent 0 waiting 1 processed 2 presumed processed 1 failed again" in text(page)
+    assert "3 of 4 processed" in text(page) and "3 processed 1 failed again" in text(page)
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
     for show, label, expected in (
-        ("resolved", "processed", [processed]),
-        ("presumed_resolved", "presumed processed", presumed),
+        ("processed", "processed", [processed, *presumed]),
+        ("resolved", "reported as processed", [processed]),
+        ("presumed_resolved", "counted as processed", presumed),
         ("came_back", "failed again", [returned]),
         ("waiting", "waiting", []),
     ):
-        assert f'href="?show={show}"' in page.content.decode()
+        assert (f'href="?show={show}"' in page.content.decode()) == (show in ("processed", "came_back"))
         response = client.get(address, {"show": show})
         assert [row.letter_id for row in response.context["page"].rows] == [letter.pk for letter in expected]
         assert f"Messages: {label} All {'Message' if expected else 'None.'}" in text(response)
@@ -439,7 +436,7 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(
 @pytest.mark.slow
 def test_redrive_list_query_count_is_constant(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     client = browse(ops_on_call)
-    assert "No redrives yet" in text(client.get(reverse("redrives")))
+    assert "No retries yet" in text(client.get(reverse("redrives")))
     limit = QueryLimit(10)
     for size in (3, 30):
         for number in range(RedriveJob.objects.count(), size):
@@ -493,7 +490,7 @@ def test_uncertain_messages_are_settled_together(source: DeadLetterSource, brows
     assert "2 messages are marked as delivered." in text(page)
     assert redriving.list_states(source) == ["published", "published"]
     sending.advance(job.pk)
-    assert "2 sent messages are not known to be read yet." in text(client.get(address))
+    assert "2 of 2 sent" in text(client.get(address))
 
 
 @pytest.mark.slow
