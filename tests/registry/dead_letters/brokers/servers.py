@@ -150,6 +150,12 @@ class RabbitMQ:
             environment=environment,
         )
 
+    def control(self, *arguments: str) -> None:
+        within = ["chroot", ROOT] if ROOT else []
+        command = [*within, str(RABBITMQ.with_name("rabbitmqctl")), "-n", f"tests-{self.port}@localhost", *arguments]
+        environment = {"HOME": self.resolve_in_chroot(self.home), "ERL_EPMD_PORT": str(self.names)}
+        subprocess.run(command, env=os.environ | environment, check=True, capture_output=True, timeout=60)
+
     def kill(self) -> None:
         """Kill the server with SIGKILL, as the kernel does when memory runs out."""
         assert self.process
@@ -173,6 +179,21 @@ def run_rabbitmq(home: Path) -> Iterator[str]:
     try:
         server.start()
         yield server.url
+    finally:
+        server.stop()
+
+
+@contextmanager
+def run_managed_rabbitmq(home: Path) -> Iterator[tuple[str, str]]:
+    """Run a RabbitMQ with its management API, and yield the URLs of both."""
+    port = find_free_port()
+    settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n"
+    server = RabbitMQ(home / "rabbitmq", extra_settings=settings)
+    server.home.mkdir()
+    (server.home / "plugins").write_text("[rabbitmq_management].")
+    try:
+        server.start()
+        yield server.url, f"http://127.0.0.1:{port}"
     finally:
         server.stop()
 

@@ -8,7 +8,7 @@ import pytest
 
 from registry.brokers import BrokerError, ListedPlace, Place, delivery_limits
 from registry.dead_letters.collection import first_look
-from registry.dead_letters.connecting import bindings, connections, places
+from registry.dead_letters.connecting import connections, places
 from registry.models import Event, Team
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
@@ -147,7 +147,7 @@ def test_rabbitmq_lists_queues_and_bindings_through_its_management_api(catalog, 
     file_host.files["/api/exchanges/%2F?columns=name,type"] = json.dumps([{"name": "orders", "type": "fanout"}])
     file_host.files["/api/exchanges/%2F/orders/bindings/source"] = json.dumps([{"destination": "billing"}])
     assert places.list_places(broker) == [ListedPlace("orders_error", "quorum", 3), ListedPlace("billing", "classic")]
-    assert bindings.list_receivers(broker, "orders", ["placed"]) == ["billing"]
+    assert connections.open_management(broker).list_receivers("orders", ["placed"]) == ["billing"]
     for answer, problem in ((401, "Check its name, password"), ("<html>", "not from RabbitMQ")):
         file_host.files[path] = answer
         with pytest.raises(BrokerError, match=problem):

@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-from urllib.parse import urlsplit
 
 import pytest
 from django.urls import reverse
@@ -10,69 +9,25 @@ from nats.js.api import ConsumerConfig, StreamConfig
 
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import consumption, sending
-from registry.models import DeadLetterSource, Environment, Person, RedriveJob
-from registry.services.set_up import organisation
-from tests.console.browsing import browse, form, text
-from tests.letters import count_imbalance
+from registry.models import DeadLetterSource, RedriveJob
+from tests.console.browsing import text
 from tests.registry.dead_letters.brokers import servers, worlds
+from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
+from tests.registry.dead_letters.brokers.on_call import founder as founder
 from tests.registry.dead_letters.brokers.test_real_applications import TOOLS, read_work, wait_for
 from tests.tools import jars
 
 pytestmark = pytest.mark.brokers
 
 
-@pytest.fixture
-def founder(db):
-    organisation.invite_first_administrator()
-    browser = browse(Person.objects.get())
-    fields = {"name": "Acme", "own_name": "Ada Adams", "environments": "Production", "review_mode": "alone"}
-    assert browser.post("/set-up/", fields).status_code == 302
-    yield browser
-    assert count_imbalance() == 0
-
-
-def add_broker(browser, **fields):
-    """Return the page with its queues."""
-    fields |= {"slug": "main", "environment": Environment.objects.get().pk, "is_active": "on"}
-    return browser.post(reverse("broker-new"), fields, follow=True)
-
-
-def submit(browser, page, name, **fields):
-    return browser.post(page.wsgi_request.get_full_path(), form(page, name) | fields, follow=True)
-
-
-def open_dialog(browser, **query):
-    return browser.get(reverse("redrive-new", args=[DeadLetterSource.objects.get().pk], query=query))
-
-
-@pytest.fixture
-def managed_rabbitmq(tmp_path):
-    port = servers.find_free_port()
-    settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n"
-    server = servers.RabbitMQ(tmp_path / "rabbitmq", extra_settings=settings)
-    server.home.mkdir()
-    (server.home / "plugins").write_text("[rabbitmq_management].")
-    try:
-        server.start()
-        wait_for(servers.make_port_check(port))
-        yield server.url, f"http://127.0.0.1:{port}"
-    finally:
-        server.stop()
-
-
-def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(
-    founder, managed_rabbitmq, monkeypatch, tmp_path
-):
-    (url, management_url), log = managed_rabbitmq, tmp_path / "shop.log"
-    login = urlsplit(url).netloc.rpartition("@")[0]
-    monkeypatch.setenv("BROKER_TESTS", login)
+def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(founder, urls, tmp_path):
+    (url, management_url), log = urls[servers.run_managed_rabbitmq], tmp_path / "shop.log"
     classpath, java = jars.build_classpath("spring-amqp"), [jars.find_java(), "-XX:TieredStopAtLevel=1"]
     compiler = [*java, "-m", "jdk.compiler/com.sun.tools.javac.Main", "-proc:none", "-cp", classpath]
     subprocess.run([*compiler, "-d", str(tmp_path), str(TOOLS / "AmqpShop.java")], check=True, timeout=90)
     command = [*java, "-cp", f"{classpath}:{tmp_path}", "AmqpShop", url, str(tmp_path)]
     with servers.run_server(command, log, is_ready=lambda: log.exists() and len(read_work(log)) == 4):
-        address = {"url": url.replace(f"{login}@", ""), "management_url": management_url}
-        queues = add_broker(founder, kind="rabbitmq", credentials="env:BROKER_TESTS", **address)
+        queues = add_broker(founder, url, kind="rabbitmq", management_url=management_url)
         assert "shop.errors Likely dead letters" in text(queues)
         submit(founder, queues, "pick", listed="classic:shop.errors", team="Shop", act="take_over")
         source = DeadLetterSource.objects.get()

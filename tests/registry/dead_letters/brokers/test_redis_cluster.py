@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from registry.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
-from registry.brokers.redis_streams import WrongNodeError
+from registry.brokers import BrokerBusy, BrokerError, NoSuchPlace, OutgoingMessage, Place, SendStatus, connect
 from server.launching.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
 from tests.registry.dead_letters.brokers.worlds import wait_until
@@ -47,9 +46,25 @@ def test_stream_on_another_node_reports_that_node(nodes: list[redis.Redis]) -> N
     broker.close()
     other = connect("redis-streams", Place(f"redis://{other_address}/0", "orders.dead"))
     for operation in (other.measure_depth, lambda: other.peek("", 1)):
-        with pytest.raises(WrongNodeError, match=owner_address) as raised:
+        with pytest.raises(BrokerError, match=owner_address) as raised:
             operation()
-        assert isinstance(raised.value, BrokerError)
+        assert not isinstance(raised.value, NoSuchPlace)
     outcome = other.send(OutgoingMessage(b"2"))
     assert (outcome.sent, owner_address in outcome.reason) == (SendStatus.REFUSED, True)
     other.close()
+
+
+@pytest.mark.parametrize(
+    "command", ["CONFIG SET maxmemory 1", "CONFIG SET min-replicas-to-write 1", "CLIENT PAUSE 5000 WRITE"]
+)
+def test_redis_that_takes_no_writes_causes_a_wait(nodes, command, monkeypatch) -> None:
+    monkeypatch.setattr("registry.brokers.redis_streams.TIMEOUT_S", 1)
+    nodes[0].xadd("orders.dead", {"body": "1"})
+    port = nodes[0].connection_pool.connection_kwargs["port"]
+    broker = connect("redis-streams", Place(f"redis://127.0.0.1:{port}/0", "orders.dead"))
+    broker.check_accepting()
+    nodes[0].execute_command(*command.split())
+    with pytest.raises(BrokerBusy):
+        broker.check_accepting()
+    assert nodes[0].xlen("orders.dead") == 1
+    broker.close()

@@ -192,7 +192,7 @@ def test_kafka_with_oauth(
         broker = save("kafka", url, token_url=token_url, token_scope="kafka", **fields)
         assert_sends(broker)
         with connections.open(broker, "orders") as client:
-            assert (client.list_readers(), client.list_unread("payers", {"0/0"})) == ([], None)
+            assert (client.list_readers(), client.measure_lag("payers")) == ([], None)
         assert forms == [b"grant_type=client_credentials&scope=kafka"]
         monkeypatch.setenv("BROKER_KAFKA", "registry:wrong")
         assert check("kafka", url, token_url=token_url, **fields).endswith("401 without a token. invalid_client")

@@ -13,6 +13,7 @@ import subprocess
 import unicodedata
 from email.header import Header
 from functools import partial
+from typing import Any
 from urllib.parse import quote, quote_plus, urlencode
 from xml.sax.saxutils import escape, quoteattr
 
@@ -82,10 +83,11 @@ def test_value_is_hidden_after_the_encoders_of_python():
 
 @pytest.mark.programs
 def test_value_is_hidden_after_the_encoders_of_both_languages():
-    command = [find_program("node"), tools.HERE / "encoders.mjs"]
+    command = [find_program("node"), str(tools.HERE / "encoders.mjs")]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1) as node:
 
         def encode(name, text):
+            assert node.stdin and node.stdout
             node.stdin.write(json.dumps([name, text]) + "\n")
             return json.loads(node.stdout.readline())
 
@@ -99,7 +101,7 @@ def write_table(fields, delimiter):
     return table.getvalue().encode()
 
 
-BODIES = {
+BODIES: dict[str, Any] = {
     "form": lambda fields: urlencode(fields).encode(),
     "nested form": lambda fields: urlencode({f"customer[{name}]": text for name, text in fields.items()}).encode(),
     "form in Latin-1": lambda fields: urlencode(fields, encoding="latin-1").encode(),
