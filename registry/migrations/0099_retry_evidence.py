@@ -28,7 +28,7 @@ SET CONSTRAINTS ALL IMMEDIATE;
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("registry", "0097_second_person_when_alone"),
+        ("registry", "0098_current_readings"),
     ]
 
     operations = [
@@ -121,18 +121,6 @@ class Migration(migrations.Migration):
             model_name="redrivejob",
             name="sends_envelopes",
             field=models.BooleanField(db_default=False, default=False),
-        ),
-        migrations.AddIndex(
-            model_name="deadletter",
-            index=models.Index(
-                condition=models.Q(("state__in", ["published", "uncertain"])),
-                fields=["moved_at"],
-                name="letter_awaited",
-            ),
-        ),
-        migrations.AddIndex(
-            model_name="redriveattempt",
-            index=models.Index(fields=["body_hash"], name="attempt_by_body"),
         ),
         migrations.RunSQL(
             TRANSITIONS.format(unknown=", 'uncertain'", done=", 'presumed_resolved'"),
