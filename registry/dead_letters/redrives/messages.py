@@ -37,9 +37,9 @@ FAILURE_MEANINGS = ERROR_MEANINGS | {
 
 
 class ClosedEnvelope(Conflict):
-    def __init__(self, location: envelopes.Location) -> None:
+    def __init__(self, problem: str, location: envelopes.Location) -> None:
         super().__init__(
-            "It looks like an envelope around the message that failed.",
+            problem,
             "Name the original message in the source's conventions, or choose to send whole envelopes.",
         )
         self.location = location
@@ -115,9 +115,11 @@ def open_envelope(payload: PlainPayload, schemas: SourceSchemas, *, sends_envelo
     decoded = schemas.decode(payload)
     if original := envelopes.take_out(source, decoded, envelopes.get_location(source)):
         return original
-    location = envelopes.guess_location(source, decoded) or envelopes.get_location(source)
-    if location and not sends_envelopes and not envelopes.is_as_consumed(payload.headers):
-        raise ClosedEnvelope(location)
+    if not sends_envelopes:
+        if location := envelopes.guess_location(source, decoded):
+            raise ClosedEnvelope("It looks like an envelope around the message that failed.", location)
+        if (location := envelopes.get_location(source)) and not envelopes.is_as_consumed(payload.headers):
+            raise ClosedEnvelope(f"No original message was found in its field {location.path}.", location)
     return replace(payload, key=envelopes.read_key(source, decoded))
 
 

@@ -144,7 +144,9 @@ def test_rabbitmq_lists_queues_and_bindings_through_its_management_api(catalog, 
     path = "/api/queues/%2F?columns=name,type,messages"
     queues = [{"name": "billing", "type": "classic"}, {"name": "orders_error", "type": "quorum", "messages": 3}]
     file_host.files[path] = json.dumps(queues)
-    file_host.files["/api/exchanges/%2F?columns=name,type"] = json.dumps([{"name": "orders", "type": "fanout"}])
+    file_host.files["/api/exchanges/%2F?columns=name,type,arguments,policy"] = json.dumps(
+        [{"name": "orders", "type": "fanout"}]
+    )
     file_host.files["/api/exchanges/%2F/orders/bindings/source"] = json.dumps([{"destination": "billing"}])
     assert places.list_places(broker) == [ListedPlace("orders_error", "quorum", 3), ListedPlace("billing", "classic")]
     assert connections.open_management(broker).list_receivers("orders", ["placed"]) == ["billing"]

@@ -128,7 +128,7 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
 
         letter, page = incident.find("A-1042", "No exchange rate for order A-1042")
         assert '"currency": "CHF"' in page and "customer1042@" not in page
-        assert "is not a destination yet" in text(incident.get_plan(letter))
+        assert "of orders failed in billing" in text(incident.get_plan(letter))
 
         incident.allow(topic="orders")
         assert "3 to orders shipping gets 3 messages again" in text(incident.get_plan(letter))

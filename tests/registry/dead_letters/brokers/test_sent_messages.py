@@ -165,8 +165,7 @@ def test_throttled_sqs_causes_a_wait(urls: Urls, code: str) -> None:
 def test_kafka_quota_causes_a_wait(tmp_path) -> None:
     with servers.run_real_kafka(tmp_path) as (url, _), closing(KafkaWorld(url)) as world:
         world.put(place := Place(url, "throttled"), (b"0", (), None, ""))
-        quota = "--alter --add-config producer_byte_rate=1000 --entity-type clients --entity-default"
-        command = servers.build_java_command("kafka.admin.ConfigCommand", "--bootstrap-server", url, *quota.split())
+        command = servers.build_java_command(str(servers.KAFKA / "Quota.java"), url)
         subprocess.run(command, check=True, timeout=60)
         with closing(connect("kafka", place)) as client:
             assert client.send(OutgoingMessage(b"x" * 60_000)).sent == SendStatus.CONFIRMED
