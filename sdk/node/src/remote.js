@@ -16,6 +16,7 @@ const TIMEOUT_MS = 10_000;
 // Proxies that compress a response change its ETag.
 const HEADERS = { "user-agent": SDK, accept: "application/json", "accept-encoding": "identity" };
 const POST_HEADERS = { "content-type": "application/json", "x-settings-features": FEATURES };
+const LAST_HEADERS = { ...POST_HEADERS, "x-settings-features": `${FEATURES}, last-report` };
 /** @type {Record<number, string>} */
 const REASONS = {
   401: "the registry refuses the token",
@@ -86,8 +87,8 @@ class Remote {
   }
 
   /** @param {string} path @param {object} document */
-  async post(path, document) {
-    const init = { method: "POST", headers: POST_HEADERS, body: JSON.stringify(document) };
+  async post(path, document, hasEnded = false) {
+    const init = { method: "POST", headers: hasEnded ? LAST_HEADERS : POST_HEADERS, body: JSON.stringify(document) };
     return JSON.parse(`${await this.request(path, init, readJsonBytes)}`);
   }
 
@@ -95,9 +96,10 @@ class Remote {
    * Returns the request of `post` for another thread, or nothing if it needs a dispatcher, which can't be copied.
    * @param {string} path @param {object} document @returns {LastRequest | undefined}
    */
-  describePost(path, document) {
+  describePost(path, document, hasEnded = false) {
     if (this.#dispatcher) return undefined;
-    const headers = { ...HEADERS, ...POST_HEADERS, authorization: `Bearer ${this.#token.current}` };
+    const postHeaders = hasEnded ? LAST_HEADERS : POST_HEADERS;
+    const headers = { ...HEADERS, ...postHeaders, authorization: `Bearer ${this.#token.current}` };
     const body = JSON.stringify(document);
     return { url: `${this.origin}/api/v1/${path}`, init: { method: "POST", headers, body, redirect: "manual" } };
   }

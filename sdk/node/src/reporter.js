@@ -59,7 +59,7 @@ class Reporter {
   buildLastRequest() {
     const [integration] = this.#listServed();
     if (!integration) return undefined;
-    const request = this.#remote.describePost("instances", this.#buildReport(true));
+    const request = this.#remote.describePost("instances", this.#buildReport(true), !process.exitCode);
     if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
     return request;
   }
@@ -103,7 +103,7 @@ class Reporter {
   /** Returns the seconds until the next report. */
   async #send(isLast = false) {
     const servedIntegrations = this.#listServed();
-    const reply = await this.#remote.post("instances", this.#buildReport(isLast));
+    const reply = await this.#remote.post("instances", this.#buildReport(isLast), isLast);
     for (const integration of servedIntegrations) integration.acceptShares(reply.shares?.[integration.name]);
     for (const integration of servedIntegrations) await this.#reportResolved(integration);
     this.#fields = {

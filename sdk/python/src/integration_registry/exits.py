@@ -31,6 +31,11 @@ def forget(reporter: threading.Thread) -> None:
     _reporters.pop(reporter, None)
 
 
+def has_crashed() -> bool:
+    """Whether an exception reached the top of the program."""
+    return isinstance(getattr(sys, "last_value", None), Exception)
+
+
 def _exit_after_reports(status: int) -> NoReturn:
     assert _exit_at_once
     try:

@@ -356,7 +356,8 @@ class Registry(forks.ForkAware):
 
     def _send_report(self) -> float:
         """Return the seconds until the next report."""
-        every_s = self._remote.report(self.report_document())
+        has_ended = self._stop.is_set() and not exits.has_crashed()
+        every_s = self._remote.report(self.report_document(), has_ended=has_ended)
         for integration in self.integrations():
             integration.accept_shares(self._remote.shares.get(integration.name))
             integration.tell_resolved(self._remote)

@@ -182,9 +182,9 @@ class Remote(forks.ForkAware):
             raise Away(f"the stream broke off: {error}") from None
         raise Away("the stream ended")
 
-    def report(self, document: Mapping[str, Any]) -> float:
+    def report(self, document: Mapping[str, Any], *, has_ended: bool = False) -> float:
         """Send a report, and return the seconds until the next one."""
-        response = self._post("api/v1/instances", document)
+        response = self._post("api/v1/instances", document, f"{FEATURES}, last-report" if has_ended else FEATURES)
         self.takes_latency = self.takes_attempts = self.takes_caller_timeouts = False
         self.shares = {}
         if response.status_code != 200:
@@ -222,9 +222,9 @@ class Remote(forks.ForkAware):
             self._raise_for_status(response)
             return response.status_code, response.headers, _read_limited(response)
 
-    def _post(self, path: str, document: Mapping[str, Any]) -> httpx.Response:
+    def _post(self, path: str, document: Mapping[str, Any], features: str = FEATURES) -> httpx.Response:
         with _as_away(), ending_at(time.monotonic() + LONGEST_S):
-            response = self._client.post(path, json=document, headers={"X-Settings-Features": FEATURES})
+            response = self._client.post(path, json=document, headers={"X-Settings-Features": features})
         self._raise_for_status(response)
         return response
 

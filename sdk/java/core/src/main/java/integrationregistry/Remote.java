@@ -74,9 +74,13 @@ final class Remote {
   }
 
   JsonNode post(String path, Object document) throws IOException, InterruptedException {
+    return post(path, document, false);
+  }
+
+  JsonNode post(String path, Object document, boolean hasEnded) throws IOException, InterruptedException {
     HttpRequest.Builder request = request(path)
         .header("Content-Type", "application/json")
-        .header("X-Settings-Features", FEATURES)
+        .header("X-Settings-Features", hasEnded ? FEATURES + ", last-report" : FEATURES)
         .POST(BodyPublishers.ofByteArray(Field.JSON.writeValueAsBytes(document)));
     return Field.JSON.readTree(readJson(send(request, BOUNDED)));
   }

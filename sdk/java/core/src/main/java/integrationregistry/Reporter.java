@@ -92,7 +92,8 @@ final class Reporter {
     servedIntegrations.forEach(integration -> integrations.put(integration.name(), integration.report(fields, isLast)));
     JsonNode reply = remote.post(
         "instances",
-        Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
+        Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations),
+        isLast);
     for (Integration integration : servedIntegrations) {
       integration.acceptShares(reply.path("shares").path(integration.name()));
       reportResolved(integration);
