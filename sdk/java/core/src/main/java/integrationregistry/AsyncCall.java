@@ -2,22 +2,19 @@ package integrationregistry;
 
 import java.io.IOException;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.PushPromiseHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /** Runs a call without holding a thread while it waits. Cancelling the result ends the call. */
 final class AsyncCall<T> {
   private final CompletableFuture<HttpResponse<T>> result = new CompletableFuture<>();
   private final Call<T> call;
-  private final BodyHandler<T> handler;
-  private final PushPromiseHandler<T> pushes;
+  private final Function<Call<T>, CompletableFuture<HttpResponse<T>>> sendAttempt;
 
-  AsyncCall(Call<T> call, BodyHandler<T> handler, PushPromiseHandler<T> pushes) {
+  AsyncCall(Call<T> call, Function<Call<T>, CompletableFuture<HttpResponse<T>>> sendAttempt) {
     this.call = call;
-    this.handler = handler;
-    this.pushes = pushes;
+    this.sendAttempt = sendAttempt;
   }
 
   CompletableFuture<HttpResponse<T>> start() {
@@ -35,10 +32,10 @@ final class AsyncCall<T> {
         proceed();
         return;
       }
-      var sending = call.client.sendAsync(call.startAttempt(), call.limitBody(handler), pushes);
+      var sending = sendAttempt.apply(call);
       result.whenComplete((response, error) -> sending.cancel(true));
       sending.whenCompleteAsync(this::onResult, Threads.WORKERS);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       fail(e);
     }
   }

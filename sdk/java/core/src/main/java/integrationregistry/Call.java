@@ -77,7 +77,9 @@ final class Call<T> implements AutoCloseable {
     fingerprint = retryDetector.inspect(original, contract);
     HttpRequest.Builder copy = HttpRequest.newBuilder(original, (name, value) -> true);
     Tracing.addHeaders(name -> original.headers().firstValue(name).isPresent(), copy::setHeader, settings.tracing());
-    isRepeatable = Objects.requireNonNullElse(isIdempotentOperation, makeRepeatable(original, copy));
+    addIdempotencyKey(original, copy);
+    original.bodyPublisher().ifPresent(body -> copy.method(original.method(), RecordedBody.of(body)));
+    isRepeatable = Objects.requireNonNullElse(isIdempotentOperation, mayRepeat(original.method()));
     request = copy.build();
   }
 
@@ -118,6 +120,10 @@ final class Call<T> implements AutoCloseable {
     return attempt.timeout(Duration.ofNanos(Math.min(headersNanos, progress.attemptNanos()))).build();
   }
 
+  CompletableFuture<HttpResponse<T>> sendAttempt(Transport<T> transport) {
+    return TransportAttempt.start(transport, startAttempt(), progress);
+  }
+
   /** Limits the body to the time of the attempt that has started. */
   BodyHandler<T> limitBody(BodyHandler<T> handler) {
     long endsAt = progress.attemptStartedAt() + progress.attemptNanos();
@@ -147,8 +153,11 @@ final class Call<T> implements AutoCloseable {
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {
       wasRefreshed = true;
       credentials.token.renew(bearer);
+      if (!RecordedBody.canResend(request)) {
+        progress.finish();
+      }
     } else if (CallProgress.isRetryable(action, isListed) && (isRepeatable || status == 429)) {
-      progress.retry(Backoff.retryAfterMs(newResponse.headers()));
+      retry(Backoff.retryAfterMs(newResponse.headers()));
     } else {
       progress.finish();
     }
@@ -162,12 +171,12 @@ final class Call<T> implements AutoCloseable {
       error.initCause(failure);
     }
     if (error instanceof HttpTimeoutException) {
-      progress.endTimedOutAttempt(isTimeoutCallers());
+      progress.endTimedOutAttempt(error instanceof TransportAttempt.OwnTimeoutException || isTimeoutCallers());
     } else {
       progress.endAttempt(true, false);
     }
     if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent(failure))) {
-      progress.retry(Optional.empty());
+      retry(Optional.empty());
     } else {
       progress.finish();
     }
@@ -195,6 +204,9 @@ final class Call<T> implements AutoCloseable {
     response = null;
     try {
       request = redirects.follow(request, redirect);
+      if (!RecordedBody.canResend(request)) {
+        throw new RedirectException(redirect.statusCode(), "the request's body can't be sent again");
+      }
       isRepeatable |= SAFE_METHODS.contains(request.method());
       progress.restartAttempts();
     } catch (RedirectException e) {
@@ -204,20 +216,29 @@ final class Call<T> implements AutoCloseable {
     }
   }
 
-  /** Adds an idempotency key if the contract has one. Returns whether a retry can't have a second effect. */
-  private boolean makeRepeatable(HttpRequest original, HttpRequest.Builder copy) {
-    String method = original.method();
+  private void addIdempotencyKey(HttpRequest original, HttpRequest.Builder copy) {
     String header = contract.idempotencyHeader();
+    boolean needsKey = header != null && contract.idempotent() && !SAFE_METHODS.contains(original.method());
+    if (needsKey && original.headers().firstValue(header).orElse("").isEmpty()) {
+      copy.setHeader(header, UUID.randomUUID().toString());
+    }
+  }
+
+  /** Returns whether a retry can't have a second effect. */
+  private boolean mayRepeat(String method) {
     if (SAFE_METHODS.contains(method)) {
       return true;
     }
-    if (!contract.idempotent()) {
-      return false;
+    boolean hasKey = contract.idempotencyHeader() != null;
+    return contract.idempotent() && (hasKey || method.equals("PUT") || method.equals("DELETE"));
+  }
+
+  private void retry(Optional<Long> requestedMs) {
+    if (RecordedBody.canResend(request)) {
+      progress.retry(requestedMs);
+    } else {
+      progress.finish();
     }
-    if (header != null && original.headers().firstValue(header).orElse("").isEmpty()) {
-      copy.setHeader(header, UUID.randomUUID().toString());
-    }
-    return header != null || method.equals("PUT") || method.equals("DELETE");
   }
 
   /** Returns whether the request's own timeout ended the attempt, before any of the settings did. */

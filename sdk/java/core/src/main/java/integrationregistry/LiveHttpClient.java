@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -120,8 +121,18 @@ public final class LiveHttpClient extends HttpClient {
   @Override
   public <T> CompletableFuture<HttpResponse<T>> sendAsync(
       HttpRequest request, BodyHandler<T> handler, PushPromiseHandler<T> pushes) {
+    return startCall(request, call -> call.client.sendAsync(call.startAttempt(), call.limitBody(handler), pushes));
+  }
+
+  /** Makes a call whose attempts another client sends. That client keeps its own connections and connect timeout. */
+  public <T> CompletableFuture<HttpResponse<T>> sendThrough(Transport<T> transport, HttpRequest request) {
+    return startCall(request, call -> call.sendAttempt(transport));
+  }
+
+  private <T> CompletableFuture<HttpResponse<T>> startCall(
+      HttpRequest request, Function<Call<T>, CompletableFuture<HttpResponse<T>>> sendAttempt) {
     try {
-      return new AsyncCall<>(newCall(request), handler, pushes).start();
+      return new AsyncCall<>(newCall(request), sendAttempt).start();
     } catch (NoSettingsException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -14,6 +14,7 @@ public final class Tracing implements AutoCloseable {
   private static final Pattern TRACEPARENT =
       Pattern.compile("(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})[0-9a-f]{16}-([0-9a-f]{2})(-.*)?");
   private static final Pattern PRINTABLE = Pattern.compile("[ -~]+");
+  private static final boolean HAS_OPEN_TELEMETRY = isPresent("io.opentelemetry.api.trace.Span");
   private static final Tracing NONE = new Tracing(null, null, null, null);
   private static final ThreadLocal<Tracing> CURRENT = ThreadLocal.withInitial(() -> NONE);
 
@@ -53,6 +54,10 @@ public final class Tracing implements AutoCloseable {
     if (!settings.traceparent() || isSet.test("traceparent")) {
       return;
     }
+    if (HAS_OPEN_TELEMETRY && ActiveSpan.exists()) {
+      ActiveSpan.addHeaders(setter);
+      return;
+    }
     boolean isNew = incoming.traceId == null;
     String trace = isNew ? generateHex() + generateHex() : incoming.traceId;
     boolean isSampled =
@@ -60,6 +65,15 @@ public final class Tracing implements AutoCloseable {
     setter.accept("traceparent", "00-" + trace + "-" + generateHex() + (isSampled ? "-01" : "-00"));
     if (incoming.tracestate != null) {
       setter.accept("tracestate", incoming.tracestate);
+    }
+  }
+
+  private static boolean isPresent(String className) {
+    try {
+      Class.forName(className);
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
     }
   }
 

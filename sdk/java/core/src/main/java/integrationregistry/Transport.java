@@ -1,0 +1,18 @@
+package integrationregistry;
+
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends the attempts of one call through another HTTP client, such as Spring's. It holds the request's body itself. */
+@FunctionalInterface
+public interface Transport<T> {
+  /** A complete response. The content is whatever the transport's caller needs. */
+  record Reply<T>(int status, HttpHeaders headers, T content) {}
+
+  /**
+   * Starts an attempt with this method, URI and headers, and runs {@code onHeaders} when the response begins. A network
+   * error must arrive as an IOException. The result is cancelled when the attempt's time is over.
+   */
+  CompletableFuture<Reply<T>> send(HttpRequest attempt, Runnable onHeaders);
+}

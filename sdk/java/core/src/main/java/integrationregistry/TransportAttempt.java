@@ -1,0 +1,101 @@
+package integrationregistry;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLSession;
+
+/** Ends an attempt of a {@link Transport} on time, and gives its outcome the types that the JDK's client has. */
+final class TransportAttempt {
+  private static final Pattern CONNECT_TIMEOUT = Pattern.compile("(?i)connect ?time");
+
+  /** A timeout that the application has set on its transport. */
+  static final class OwnTimeoutException extends HttpTimeoutException {
+    OwnTimeoutException(String message) {
+      super(message);
+    }
+  }
+
+  private TransportAttempt() {}
+
+  static <T> CompletableFuture<HttpResponse<T>> start(Transport<T> transport, HttpRequest request, CallProgress progress) {
+    var outcome = new CompletableFuture<HttpResponse<T>>();
+    Future<?> headersTimer = expireAfter(request.timeout().orElseThrow().toNanos(), outcome);
+    expireAfter(progress.attemptNanos(), outcome);
+    CompletableFuture<Transport.Reply<T>> sending = transport.send(request, () -> {
+      if (headersTimer.cancel(false)) {
+        progress.receiveHeaders();
+      }
+    });
+    sending.whenComplete((reply, error) -> {
+      if (error == null) {
+        outcome.complete(new Response<>(request, reply.status(), reply.headers(), reply.content()));
+      } else {
+        outcome.completeExceptionally(convertError(error));
+      }
+    });
+    outcome.whenComplete((response, error) -> sending.cancel(true));
+    return outcome;
+  }
+
+  private static Future<?> expireAfter(long nanos, CompletableFuture<?> outcome) {
+    Runnable expire = () -> outcome.completeExceptionally(new HttpTimeoutException("the provider didn't respond in time"));
+    Future<?> timer = Threads.after(nanos, TimeUnit.NANOSECONDS, expire);
+    outcome.whenComplete((response, error) -> timer.cancel(false));
+    return timer;
+  }
+
+  /** The timeouts of Netty, Jetty, Apache and the JDK have nothing in common but their names. */
+  private static Throwable convertError(Throwable error) {
+    if (error instanceof CompletionException) {
+      return convertError(error.getCause());
+    }
+    if (!(error instanceof IOException)) {
+      return error;
+    }
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      if (!cause.getClass().getSimpleName().endsWith("TimeoutException")) {
+        continue;
+      }
+      if (CONNECT_TIMEOUT.matcher(cause.toString()).find()) {
+        return new HttpConnectTimeoutException(cause.toString()).initCause(error);
+      }
+      return new OwnTimeoutException(cause.toString()).initCause(error);
+    }
+    return error;
+  }
+
+  private record Response<T>(HttpRequest request, int statusCode, HttpHeaders headers, T body)
+      implements HttpResponse<T> {
+    @Override
+    public Optional<HttpResponse<T>> previousResponse() {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<SSLSession> sslSession() {
+      return Optional.empty();
+    }
+
+    @Override
+    public URI uri() {
+      return request.uri();
+    }
+
+    @Override
+    public HttpClient.Version version() {
+      return HttpClient.Version.HTTP_1_1;
+    }
+  }
+}
