@@ -20,7 +20,7 @@ OTHER_FACES = {
     "spring": "key of the caller|new endpoint|full limit|total time bounds|redirect",
 }
 """All ways of calling share their decisions, so only the cases about sending and waiting are repeated."""
-OPTIONAL_LIBRARIES = re.compile("micrometer-core|opentelemetry|reactor-core|feign-core|grpc-api")
+OPTIONAL_LIBRARIES = re.compile("micrometer-core|opentelemetry|reactor-core|spring-webflux|feign-core|grpc-api")
 APPLICATION = """
 import integrationregistry.*;
 import integrationregistry.spring.RestClients;
@@ -90,6 +90,14 @@ def test_java_sdk_passes_every_contract_case(java: list[str], db: None, monkeypa
     cases = sorted(CASES, key=lambda case: case.about not in ("events", "rollouts"))
     cases += select_cases(OTHER_FACES)
     cases.append(Case("redirects of RestClient", "calls", check_redirects_of_rest_client, frozenset()))
+    assert list_problems([*java, "integrationregistry.Harness"], cases) == []
+
+
+@pytest.mark.long("sdks")
+def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[str]) -> None:
+    cases = select_cases({"interceptor": ".", "filter": "."})
+    # The harness only collects the warnings of the calling thread, and these attempts end in another.
+    cases = [case for case in cases if case.about in ("calls", "breakers") and "many short attempts" not in case.name]
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
 
 

@@ -22,6 +22,8 @@ from tests.sdk.languages import read_examples, require_java, run_command
 SOURCES = Path(__file__).parent / "java_clients"
 SPRING_CLOUD_BY_BOOT = {"3.5.16": "2025.0.0", "4.2.0": "2026.0.0"}
 HTTP_CLIENTS = ("RestClient", "RestTemplate", "WebClient", "Feign")
+INTERCEPTED = ("intercepted RestClient", "intercepted RestTemplate", "intercepted WebClient")
+TRANSPORTS = ("jdk", "simple", "apache", "netty", "filter")
 GRPC_CONTRACT = {
     "protocol": "grpc",
     "retry": {"max_retries": 2, "retry_on_statuses": [429, 503], "delays_ms": [20], "jitter": "none"},
@@ -80,9 +82,14 @@ def compile_service(boot_version: str, folder: Path) -> str:
     run_command([*maven, f"-Pboot-{boot_version[0]}"], SOURCES, MAVEN_OPTS=" ".join(SMALL_JVM))
     classpath = os.pathsep.join([str(folder), *sdk_jars, (folder / "libraries").read_text()])
     template = (SOURCES / "Service.java").read_text()
+    if boot_version.startswith("4"):
+        template = template.replace("boot.web.client", "boot.restclient")
     (folder / "Service.java").write_text(re.sub(r"// EXAMPLE (.*)", lambda match: find_example(match[1]), template))
     javac = ["javac", *(f"-J{option}" for option in SMALL_JVM), "-proc:none", "-parameters", "-cp", classpath]
-    run_command([*javac, "-d", ".", "Service.java", str(SOURCES / "GrpcProvider.java")], folder)
+    run_command(
+        [*javac, "-d", ".", "Service.java", str(SOURCES / "GrpcProvider.java"), str(SOURCES / "SpringTransports.java")],
+        folder,
+    )
     return classpath
 
 
@@ -121,7 +128,7 @@ def service(running_service: Service) -> Service:
     return running_service
 
 
-@pytest.mark.parametrize("client", HTTP_CLIENTS)
+@pytest.mark.parametrize("client", [*HTTP_CLIENTS, *INTERCEPTED])
 def test_http_client_retries_with_the_same_body_and_key(service: Service, client: str) -> None:
     service.provider.will(503, Reply(cut=True), 201)
     assert service.run(client) == {"ok": True}
@@ -150,6 +157,59 @@ def test_client_obeys_a_new_release_within_two_seconds(service: Service, client:
     service.publish(circuit_breaker={"forced": "open"})
     wait_until(lambda: "CircuitOpenException" in service.run(client), 2)
     assert time.monotonic() - published_at < 2
+
+
+@pytest.mark.parametrize("transport", TRANSPORTS)
+def test_springs_transport_resends_the_same_form_and_names_the_provider(service: Service, transport: str) -> None:
+    service.apply(retry={"max_retries": 3, "attempt_timeout_ms": 20_000}, timeouts=PATIENT["timeouts"])
+    service.provider.will(Reply(503, body=b""), Reply(cut=True), Reply(truncate=True), 201)
+    assert service.run(f"upload {transport} 20000") == ['{"ok": true}', "127.0.0.1"]
+    first, *retries = service.provider.seen
+    assert [(request.headers, request.body) for request in retries] == [(first.headers, first.body)] * 3
+    assert (first.path, first.headers["x-tenant"]) == ("/v1/files/a%2Fb%20c", "1")
+    assert b"ten euros" in first.body
+    assert first.headers["content-type"].partition("boundary=")[2].encode() == first.body.split()[0][2:]
+
+
+@pytest.mark.parametrize("transport", TRANSPORTS)
+@pytest.mark.parametrize(("read_ms", "own_ms", "failed"), [(300, 20_000, 1), (20_000, 300, 0), (600, 550, 1)])
+def test_hang_on_springs_transport_counts_if_the_provider_had_its_time(
+    service: Service, transport: str, read_ms: int, own_ms: int, failed: int
+) -> None:
+    service.apply(contract={"timeouts": {"read_ms": read_ms}})
+    before = service.run("attempts")
+    service.provider.will(Reply(after_s=5))
+    assert "TimeoutException" in service.run(f"upload {transport} {own_ms}")
+    assert service.run("attempts") == {"total": before["total"] + 1, "failed": before["failed"] + failed}
+
+
+@pytest.mark.parametrize(
+    ("client", "wrapper"),
+    [
+        ("RestClients", "ResourceAccessException"),
+        ("RestClient", "ResourceAccessException"),
+        ("RestTemplate", "ResourceAccessException"),
+        ("WebClient", "WebClientRequestException"),
+        ("Feign", "RetryableException"),
+    ],
+)
+def test_missing_settings_arrive_as_the_clients_own_error(service: Service, client: str, wrapper: str) -> None:
+    causes = [cause.partition(":")[0] for cause in service.run(f"without-settings {client}").split(" < ")]
+    assert causes[0].endswith(wrapper)
+    assert causes[-1] == "integrationregistry.NoSettingsException"
+
+
+@pytest.mark.parametrize("client", INTERCEPTED)
+def test_springs_transport_drops_the_body_after_a_303(service: Service, client: str) -> None:
+    service.provider.will(Reply(303, {"Location": "/result"}))
+    assert service.run(client) == {"ok": True}
+    last_request = service.provider.seen[-1]
+    assert (last_request.method, last_request.path, last_request.body) == ("GET", "/result", b"")
+
+
+def test_interceptor_must_be_the_last(service: Service) -> None:
+    assert "must be the last interceptor" in service.run("intercepted not-last")
+    assert service.provider.seen == []
 
 
 def test_feign_follows_a_new_endpoint(service: Service) -> None:

@@ -17,14 +17,18 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.metrics.SdkMeterProvider;
 import io.opentelemetry.sdk.testing.exporter.InMemoryMetricReader;
+import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.TimeUnit;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.web.client.RestTemplateBuilder;
 import org.springframework.cloud.openfeign.*;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
+import org.springframework.http.client.reactive.ReactorClientHttpConnector;
 import org.springframework.web.bind.annotation.*;
 import org.springframework.web.client.*;
 import org.springframework.web.reactive.function.client.WebClient;
@@ -99,6 +103,10 @@ public class Service {
       case "RestTemplate" -> context.getBean(RestTemplate.class).postForObject("/payments", PAYMENT, Map.class);
       case "WebClient" -> context.getBean(WebClient.class)
           .post().uri("/payments").bodyValue(PAYMENT).retrieve().bodyToMono(Map.class).block();
+      case "intercepted" -> payWithOwnTransport(arguments.get(0), registry);
+      case "upload" ->
+          SpringTransports.upload(client, arguments.get(0), Duration.ofMillis(Long.parseLong(arguments.get(1))));
+      case "without-settings" -> payWithoutSettings(arguments.get(0));
       case "cookies" -> context.getBean(WebClient.class)
           .get().uri("/session").cookie("theme", "dark")
           .exchangeToMono(response -> response.releaseBody().thenReturn(response.cookies().getFirst("id").getValue()))
@@ -119,6 +127,31 @@ public class Service {
       case "bean-metrics" -> readMetrics(context.getBean(MeterRegistry.class), BEAN_READER);
       case "own-metrics" -> publishMetrics();
       default -> throw new IllegalArgumentException(command);
+    };
+  }
+
+  private static Object payWithOwnTransport(String kind, Registry registry) {
+    var restClientBuilder = context.getBean(RestClient.Builder.class).requestFactory(new JdkClientHttpRequestFactory());
+    var restTemplateBuilder = context.getBean(RestTemplateBuilder.class).requestFactory(JdkClientHttpRequestFactory.class);
+    var webClientBuilder = context.getBean(WebClient.Builder.class).clientConnector(new ReactorClientHttpConnector());
+    // EXAMPLE new LiveInterceptor
+    return switch (kind) {
+      case "RestClient" -> rest.post().uri("/payments").body(PAYMENT).retrieve().body(Map.class);
+      case "not-last" -> rest.mutate().requestInterceptor((request, body, next) -> next.execute(request, body)).build()
+          .get().uri("/payments").retrieve().body(Map.class);
+      case "RestTemplate" -> template.postForObject("/payments", PAYMENT, Map.class);
+      default -> web.post().uri("/payments").bodyValue(PAYMENT).retrieve().bodyToMono(Map.class).block();
+    };
+  }
+
+  private static Object payWithoutSettings(String kind) {
+    var emptyRegistry = new OfflineRegistry();
+    LiveHttpClient client = emptyRegistry.integration("orders-to-payments").http("payments-api");
+    return switch (kind) {
+      case "Feign" -> pay(LiveFeignClient.builder(client), LiveFeignClient.ENDPOINT);
+      case "RestClients" ->
+          context.getBean(RestClients.class).builder(client).build().post().uri("/payments").retrieve().body(Map.class);
+      default -> payWithOwnTransport(kind, emptyRegistry);
     };
   }
 

@@ -61,6 +61,14 @@
       <artifactId>spring-webflux</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.projectreactor.netty</groupId>
+      <artifactId>reactor-netty-http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.httpcomponents.client5</groupId>
+      <artifactId>httpclient5</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>
@@ -91,13 +99,17 @@
   </dependencies>
 
   <profiles>
-    <!-- Boot 4 has the message converters that Feign needs in a module of their own. -->
+    <!-- Boot 4 has the clients' builders, and the message converters that Feign needs, in modules of their own. -->
     <profile>
       <id>boot-4</id>
       <dependencies>
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-restclient</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-webclient</artifactId>
         </dependency>
       </dependencies>
     </profile>

@@ -6,6 +6,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import integrationregistry.spring.LiveFilter;
+import integrationregistry.spring.LiveInterceptor;
 import integrationregistry.spring.RegistryAutoConfiguration;
 import integrationregistry.spring.RegistryCustomizer;
 import integrationregistry.spring.RestClients;
@@ -19,6 +21,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -46,10 +49,13 @@ import org.springframework.http.HttpMethod;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.web.reactive.function.client.WebClientRequestException;
+import reactor.core.publisher.Mono;
 
 /**
  * Connects the SDK to the line protocol of sdk/contract. The starter creates the registry. The option {@code face}
- * chooses how calls are made: sync, async or spring.
+ * chooses how calls are made: sync, async, spring, interceptor or filter.
  */
 public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
@@ -67,6 +73,8 @@ public final class Harness {
   private SingleConnectionDataSource database;
   private Integration integration;
   private LiveHttpClient client;
+  private RestClient rest;
+  private WebClient web;
   private String face;
 
   public static void main(String[] arguments) throws Exception {
@@ -162,6 +170,12 @@ public final class Harness {
     if (command.has("tls")) {
       client = client.withConnections(HttpClient.newBuilder().sslContext(buildSslBundle(command).createSslContext()));
     }
+    switch (face) {
+      case "spring" -> rest = context.getBean(RestClients.class).builder(client).build();
+      case "interceptor" -> rest = new LiveInterceptor(client).addTo(RestClient.builder()).build();
+      case "filter" -> web = new LiveFilter(client).addTo(WebClient.builder()).build();
+      default -> {}
+    }
     return Map.of();
   }
 
@@ -249,7 +263,7 @@ public final class Harness {
       return Map.of("status", send(command.get("method").asText(), command.get("path").asText(), command));
     } catch (IOException | NoSettingsException e) {
       return describeFailure(e);
-    } catch (ExecutionException | ResourceAccessException e) {
+    } catch (ExecutionException | ResourceAccessException | WebClientRequestException e) {
       return describeFailure(e.getCause());
     }
   }
@@ -257,11 +271,25 @@ public final class Harness {
   private int send(String method, String path, JsonNode command)
       throws IOException, InterruptedException, ExecutionException {
     var headers = command.path("headers").properties();
-    if (face.equals("spring")) {
-      RestClient rest = context.getBean(RestClients.class).builder(client).build();
+    long timeoutMs = command.path("timeout_ms").asLong(command.path("cancel_after_ms").asLong(600_000));
+    if (face.equals("filter")) {
+      var request = web.method(HttpMethod.valueOf(method)).uri(path);
+      headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
+      Mono<Integer> status = request.exchangeToMono(response -> Mono.just(response.statusCode().value()));
+      return status.timeout(Duration.ofMillis(timeoutMs), Mono.empty())
+          .blockOptional()
+          .orElseThrow(() -> new HttpTimeoutException("the caller's timeout"));
+    }
+    if (face.equals("spring") || face.equals("interceptor")) {
       var request = rest.method(HttpMethod.valueOf(method)).uri(path);
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
-      return request.exchange((sentRequest, response) -> response.getStatusCode().value());
+      var timer = Threads.after(timeoutMs, TimeUnit.MILLISECONDS, Thread.currentThread()::interrupt);
+      try {
+        return request.exchange((sentRequest, response) -> response.getStatusCode().value());
+      } finally {
+        timer.cancel(false);
+        Thread.interrupted();
+      }
     }
     URI uri = path.startsWith("http") ? URI.create(path) : client.uri(path);
     var request = HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody());
@@ -295,6 +323,9 @@ public final class Harness {
   }
 
   private static Object describeFailure(Throwable error) {
+    if (error.getCause() instanceof NoSettingsException cause) {
+      return describeFailure(cause);
+    }
     String kind = switch (error.getClass().getSimpleName()) {
       case "CircuitOpenException" -> "circuit_open";
       case "LimitReachedException" -> "limit_reached";

@@ -1,19 +1,17 @@
 package integrationregistry.spring;
 
 import integrationregistry.LiveHttpClient;
+import integrationregistry.NoSettingsException;
 import integrationregistry.Redirects;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.net.http.HttpResponse.BodyHandlers;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
-import org.springframework.http.HttpStatus;
-import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.AbstractClientHttpRequest;
 import org.springframework.http.client.ClientHttpRequest;
 import org.springframework.http.client.ClientHttpRequestFactory;
@@ -33,7 +31,7 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
 
   @Override
   public ClientHttpRequest createRequest(URI uri, HttpMethod method) {
-    return new Request(Requests.resolve(client, uri), method);
+    return new Request(Requests.tryResolve(client, uri), method);
   }
 
   private final class Request extends AbstractClientHttpRequest {
@@ -63,40 +61,17 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
 
     @Override
     protected ClientHttpResponse executeInternal(HttpHeaders headers) throws IOException {
-      var request = Requests.build(method, uri, headers, body.toByteArray());
       try {
+        var request = Requests.build(method, Requests.resolve(client, uri), headers, body.toByteArray());
         var response = client.send(request, BodyHandlers.ofByteArray());
         var responseBody = new ByteArrayInputStream(response.body());
-        return new Response(response.statusCode(), Requests.copyHeaders(response), responseBody);
+        return new BufferedResponse(response.statusCode(), Requests.copyHeaders(response), responseBody);
+      } catch (NoSettingsException e) {
+        throw new IOException(e.getMessage(), e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the request was interrupted");
       }
     }
-  }
-
-  private record Response(int status, HttpHeaders headers, InputStream body) implements ClientHttpResponse {
-    @Override
-    public HttpStatusCode getStatusCode() {
-      return HttpStatusCode.valueOf(status);
-    }
-
-    @Override
-    public String getStatusText() {
-      return getStatusCode() instanceof HttpStatus httpStatus ? httpStatus.getReasonPhrase() : "";
-    }
-
-    @Override
-    public HttpHeaders getHeaders() {
-      return headers;
-    }
-
-    @Override
-    public InputStream getBody() {
-      return body;
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -1,12 +1,15 @@
 package integrationregistry.spring;
 
 import integrationregistry.LiveHttpClient;
+import integrationregistry.NoSettingsException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeMap;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 
@@ -21,6 +24,19 @@ final class Requests {
     return uri.isAbsolute() ? uri : client.uri(uri.toString());
   }
 
+  /** Without settings, the URI stays relative. Sending it then fails in a place where Spring wraps the error. */
+  static URI tryResolve(LiveHttpClient client, URI uri) {
+    try {
+      return resolve(client, uri);
+    } catch (NoSettingsException e) {
+      return uri;
+    }
+  }
+
+  static HttpRequest build(HttpMethod method, URI uri, HttpHeaders headers) {
+    return build(method, uri, headers, new byte[0]);
+  }
+
   static HttpRequest build(HttpMethod method, URI uri, HttpHeaders headers, byte[] body) {
     var request = HttpRequest.newBuilder(uri).method(method.name(), BodyPublishers.ofByteArray(body));
     headers.forEach((name, values) -> {
@@ -29,6 +45,39 @@ final class Requests {
       }
     });
     return request.build();
+  }
+
+  /** A redirect can turn a request into a GET. */
+  static boolean keepsBody(HttpRequest attempt, HttpMethod originalMethod) {
+    return originalMethod.matches(attempt.method());
+  }
+
+  static boolean keepsOrigin(HttpRequest attempt, URI originalUri) {
+    return attempt.uri().resolve("/").equals(originalUri.resolve("/"));
+  }
+
+  /** Returns the headers of an attempt, with the original headers that the JDK's requests can't hold. */
+  static HttpHeaders restoreHeaders(HttpRequest attempt, HttpMethod method, URI uri, HttpHeaders original) {
+    var headers = new HttpHeaders();
+    attempt.headers().map().forEach(headers::addAll);
+    original.forEach((name, values) -> {
+      String header = name.toLowerCase(Locale.ROOT);
+      boolean isRestored = switch (header) {
+        case "content-length" -> keepsBody(attempt, method);
+        case "host" -> keepsOrigin(attempt, uri);
+        default -> RESTRICTED_HEADERS.contains(header);
+      };
+      if (isRestored) {
+        headers.addAll(name, values);
+      }
+    });
+    return headers;
+  }
+
+  static java.net.http.HttpHeaders convertHeaders(HttpHeaders headers) {
+    var valuesByName = new TreeMap<String, List<String>>(String.CASE_INSENSITIVE_ORDER);
+    headers.forEach(valuesByName::put);
+    return java.net.http.HttpHeaders.of(valuesByName, (name, value) -> true);
   }
 
   static HttpHeaders copyHeaders(HttpResponse<?> response) {

@@ -1,0 +1,33 @@
+package integrationregistry.spring;
+
+import java.io.InputStream;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.client.ClientHttpResponse;
+
+/** A response whose body is in memory. */
+record BufferedResponse(int status, HttpHeaders headers, InputStream body) implements ClientHttpResponse {
+  @Override
+  public HttpStatusCode getStatusCode() {
+    return HttpStatusCode.valueOf(status);
+  }
+
+  @Override
+  public String getStatusText() {
+    return getStatusCode() instanceof HttpStatus httpStatus ? httpStatus.getReasonPhrase() : "";
+  }
+
+  @Override
+  public HttpHeaders getHeaders() {
+    return headers;
+  }
+
+  @Override
+  public InputStream getBody() {
+    return body;
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,94 @@
+package integrationregistry.spring;
+
+import integrationregistry.LiveHttpClient;
+import integrationregistry.NoSettingsException;
+import integrationregistry.Redirects;
+import integrationregistry.Transport;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.web.reactive.function.BodyInserters;
+import org.springframework.web.reactive.function.client.ClientRequest;
+import org.springframework.web.reactive.function.client.ClientResponse;
+import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
+import org.springframework.web.reactive.function.client.ExchangeFunction;
+import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.web.reactive.function.client.WebClientRequestException;
+import org.springframework.web.util.DefaultUriBuilderFactory.EncodingMode;
+import reactor.core.publisher.Mono;
+
+/**
+ * Applies live settings around the connector that a WebClient already has, so that its mocks, metrics and connections
+ * stay. Bodies are kept in memory, so that a call can be repeated.
+ */
+public final class LiveFilter implements ExchangeFilterFunction {
+  private final LiveHttpClient client;
+
+  public LiveFilter(LiveHttpClient client) {
+    this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
+  }
+
+  /** Adds this filter, and makes the current endpoint the base URL. */
+  public WebClient.Builder addTo(WebClient.Builder builder) {
+    return builder.uriBuilderFactory(new LiveUris(client, EncodingMode.TEMPLATE_AND_VALUES)).filter(this);
+  }
+
+  @Override
+  public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
+    Mono<HttpResponse<ClientResponse>> call = Mono.deferContextual(context -> {
+      URI uri = Requests.resolve(client, request.url());
+      ClientRequest repeatable = ClientRequest.from(request).url(uri).body(new RepeatableBody(request)).build();
+      Transport<ClientResponse> transport = (attempt, onHeaders) -> next.exchange(buildAttempt(repeatable, attempt))
+          .doOnNext(response -> onHeaders.run())
+          .flatMap(LiveFilter::read)
+          .single()
+          .onErrorMap(LiveFilter::unwrapNetworkError)
+          .contextWrite(context)
+          .toFuture();
+      return Mono.fromFuture(client.sendThrough(transport, Requests.build(request.method(), uri, request.headers())));
+    });
+    return call.map(HttpResponse::body).onErrorMap(
+        error -> error instanceof IOException || error instanceof NoSettingsException,
+        error -> new WebClientRequestException(error, request.method(), request.url(), request.headers()));
+  }
+
+  private static ClientRequest buildAttempt(ClientRequest original, HttpRequest attempt) {
+    HttpHeaders attemptHeaders = Requests.restoreHeaders(attempt, original.method(), original.url(), original.headers());
+    ClientRequest.Builder builder = ClientRequest.from(original)
+        .method(HttpMethod.valueOf(attempt.method()))
+        .url(attempt.uri())
+        .headers(HttpHeaders::clear)
+        .headers(headers -> attemptHeaders.forEach(headers::addAll));
+    if (!Requests.keepsBody(attempt, original.method())) {
+      builder.body(BodyInserters.empty());
+    }
+    if (!Requests.keepsOrigin(attempt, original.url())) {
+      builder.cookies(cookies -> cookies.clear());
+    }
+    return builder.build();
+  }
+
+  private static Mono<Transport.Reply<ClientResponse>> read(ClientResponse response) {
+    var headers = Requests.convertHeaders(response.headers().asHttpHeaders());
+    return response.body((message, context) -> message.getBody())
+        .collect(ByteArrayOutputStream::new, Buffers::drain)
+        .map(body -> response.mutate().body(readBody -> Buffers.wrap(body.toByteArray())).build())
+        .map(copy -> new Transport.Reply<>(copy.statusCode().value(), headers, copy));
+  }
+
+  private static Throwable unwrapNetworkError(Throwable error) {
+    Throwable cause = error instanceof WebClientRequestException ? error.getCause() : error;
+    if (cause instanceof IOException) {
+      return cause;
+    }
+    // Netty's timeouts, and Reactor's error for a connection that closes while sending, are unchecked.
+    if (cause.getClass().getSimpleName().matches(".*TimeoutException|AbortedException")) {
+      return new IOException(cause);
+    }
+    return error;
+  }
+}
