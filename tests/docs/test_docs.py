@@ -14,6 +14,7 @@ PAGES = sorted(
         *PROJECT.glob("*.md"),
         *(PROJECT / "docs").rglob("*.md"),
         *(PROJECT / "sdk").glob("*/*.md"),
+        *(PROJECT / "sdk" / "examples").glob("*/*.md"),
         PROJECT / "sdk" / "README.md",
         *(PROJECT / "bench").glob("*.md"),
     ]
@@ -40,6 +41,16 @@ def test_paths_in_the_guides_for_developers_exist(name: str) -> None:
         r"`((?:api|console|docs|registry|sdk|server|templates|tests)/[\w./-]*)`", (PROJECT / name).read_text()
     )
     assert paths and [path for path in paths if not (PROJECT / path).exists()] == []
+
+
+@pytest.mark.parametrize(
+    ("example", "sources"), [("fastapi", "*.py"), ("nestjs", "src/*"), ("spring-boot", "src/**/*.java")]
+)
+def test_guide_of_an_example_service_quotes_its_code(example: str, sources: str) -> None:
+    folder = PROJECT / "sdk" / "examples" / example
+    code = "".join("".join(path.read_text().split()) for path in folder.glob(sources))
+    quotes = re.findall(r"```(?:python|ts|java)\n(.*?)```", (folder / "README.md").read_text("utf-8"), re.DOTALL)
+    assert quotes and [quote for quote in quotes if "".join(quote.split()) not in code] == []
 
 
 def test_reference_of_record_fields_is_current() -> None:

@@ -1,0 +1,37 @@
+package orders;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import integrationregistry.LiveHttpClient;
+import integrationregistry.Registry;
+import integrationregistry.spring.LiveFilter;
+import integrationregistry.spring.LiveInterceptor;
+import java.util.Map;
+import org.springframework.stereotype.Service;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
+
+/** Calls the payment service as the approved design says. Both clients share one circuit breaker. */
+@Service
+class Payments {
+  private final RestClient rest;
+  private final WebClient web;
+
+  Payments(Registry registry, RestClient.Builder restBuilder, WebClient.Builder webBuilder) {
+    LiveHttpClient client = registry.integration("orders-to-payments").http("payments-api");
+    rest = new LiveInterceptor(client).addTo(restBuilder).build();
+    web = new LiveFilter(client).addTo(webBuilder).build();
+  }
+
+  JsonNode pay(long orderId) {
+    return rest.post().uri("/payments").body(Map.of("orderId", orderId)).retrieve().body(JsonNode.class);
+  }
+
+  Mono<JsonNode> readPayment(long orderId) {
+    return web.get().uri("/payments/{id}", orderId).retrieve().bodyToMono(JsonNode.class);
+  }
+
+  Mono<JsonNode> readRefunds(long orderId) {
+    return web.get().uri("/refunds/{id}", orderId).retrieve().bodyToMono(JsonNode.class);
+  }
+}

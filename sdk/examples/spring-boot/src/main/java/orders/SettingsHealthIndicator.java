@@ -1,0 +1,25 @@
+package orders;
+
+import integrationregistry.Integration;
+import integrationregistry.Registry;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.stereotype.Component;
+
+/** The service is healthy with any settings, also cached ones while the registry is unreachable. */
+@Component
+class SettingsHealthIndicator implements HealthIndicator {
+  private final Integration integration;
+
+  SettingsHealthIndicator(Registry registry) {
+    integration = registry.integration("orders-to-payments");
+  }
+
+  @Override
+  public Health health() {
+    if (!integration.hasSettings()) {
+      return Health.down().withDetail("problem", integration.problem().orElse("no settings yet")).build();
+    }
+    return Health.up().withDetail("release", integration.settings().release()).build();
+  }
+}
