@@ -13,6 +13,7 @@ from .base import Contract
 READS = ("GET", "HEAD", "OPTIONS")
 IDEMPOTENT_METHODS = (*READS, "PUT", "DELETE")
 METHODS = (*IDEMPOTENT_METHODS, "POST", "PATCH")
+MAX_NAMED_PATHS = 5
 _PLAIN_HEADER = re.compile(r"[A-Za-z0-9_-]+")
 """Such a name can be written into every file as it is."""
 
@@ -182,7 +183,10 @@ def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
 
 def describe_prohibition(contract: Contract) -> str:
     if forbidden := list_forbidden(contract):
-        return f"Must never be repeated: {', '.join(operation['path'] for operation in forbidden)}"
+        paths = ", ".join(operation["path"] for operation in forbidden[:MAX_NAMED_PATHS])
+        if len(forbidden) > MAX_NAMED_PATHS:
+            paths += f" and {len(forbidden) - MAX_NAMED_PATHS} more"
+        return f"Must never be repeated: {paths}"
     if contract.shadowed:
         return f"Shares its address with {', '.join(other.name for other in contract.shadowed)}"
     return "Writes aren't marked as idempotent"

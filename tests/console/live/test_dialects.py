@@ -32,7 +32,7 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     assert "Production: version 1.0, as it is live" in page_text
     assert (
         ".NET (Http.Resilience) Supported (untested) At once nothing "
-        "Retry on statuses, Connect timeout, Read timeout, Idempotency header" in page_text
+        "Retry on statuses, Connect timeout, Read timeout, Idempotency header, Rate limit" in page_text
     )
     assert "gRPC service config Supported None of these contracts" in page_text
 
