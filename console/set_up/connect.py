@@ -32,6 +32,7 @@ class Snippet:
     title: str
     code: str
     install: str = ""
+    file_name: str = ""
 
 
 class ConnectForm(forms.Form):
@@ -138,7 +139,7 @@ def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str,
     node.append("await registry.close(); // at shutdown: lets the process exit")
     return [
         Snippet("curl", "curl", "\n".join(shell)),
-        Snippet("python", "Python", "\n".join(python), "pip install ./sdk/python"),
-        Snippet("java", "Java", "\n".join(java), "mvn -f sdk/java install"),
-        Snippet("node", "Node.js", "\n".join(node), "npm install --install-links ./sdk/node"),
+        Snippet("python", "Python", "\n".join(python), "pip install CHECKOUT/sdk/python"),
+        Snippet("java", "Java", "\n".join(java), "mvn -f CHECKOUT/sdk/java install"),
+        Snippet("node", "Node.js", "\n".join(node), "npm install --install-links CHECKOUT/sdk/node", "first.mjs"),
     ]
