@@ -21,6 +21,7 @@ from registry.design.diff import judge_records
 from registry.models import to_version
 from registry.services.authoring import plans, verdicts
 
+AGENTS_WITHOUT_TAKE_OVER = tuple(f"integration-registry-sdk-python/0.{minor}." for minor in (1, 2, 3))
 MAX_FILES = 500
 MAX_BODY_SIZE = 20_000_000
 
@@ -181,7 +182,7 @@ class Plan(Endpoint):
     def post(self, request: Request) -> RecordPlan:
         """Check design records and configuration, and compare them with the registry. Nothing is saved."""
         body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
-        plan, steps = folders.build_plan(_build_folder(body), by=get_person(request))
+        plan, steps = folders.build_plan(_build_folder(body, request), by=get_person(request))
         return _serialize_plan(plan, steps, is_applied=False)
 
 
@@ -196,7 +197,7 @@ class Apply(Endpoint):
         permissions.require_file_applier(by)
         body = bodies.parse_body(request, RecordFilesToApply, max_size=MAX_BODY_SIZE)
         plan, steps = folders.apply(
-            _build_folder(body),
+            _build_folder(body, request),
             state=body.configuration_state,
             record_states=body.states,
             change_note=body.change_note,
@@ -205,9 +206,10 @@ class Apply(Endpoint):
         return build_json_response(_serialize_plan(plan, steps, is_applied=True), headers={"Cache-Control": "no-store"})
 
 
-def _build_folder(body: RecordFiles) -> folders.Folder:
+def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
+    knows_take_over = not request.headers.get("User-Agent", "").startswith(AGENTS_WITHOUT_TAKE_OVER)
     records = plans.PlanRequest(
-        body.files, body.house_rules, body.submit, body.force, body.author, tuple(body.take_over)
+        body.files, body.house_rules, body.submit, body.force, body.author, tuple(body.take_over), knows_take_over
     )
     return folders.Folder(body.configuration, body.prune, records)
 
