@@ -61,7 +61,7 @@ export interface Integration {
   /** Returns a fetch for a contract. All of them share the contract's circuit breaker and rate limits. */
   http(contract: string, options?: HttpOptions): LiveFetch;
   /** Returns an instance of axios 1.12 or later whose own adapter sends each attempt. */
-  axios<Instance>(axios: { create(): Instance }, contract: string, options?: HttpOptions): Instance;
+  axios<Instance>(axios: { create(): Instance }, contract: string, options?: AxiosOptions): Instance;
   topic(name: string): Topic;
   breakerState(contract: string): BreakerState;
   counters(contract: string): Counters;
@@ -78,6 +78,11 @@ export type Counters = Record<
   "calls" | "failures" | "attempts" | "failedAttempts" | "retries" | "rejected" | "timeouts",
   number
 >;
+
+export interface AxiosOptions extends HttpOptions {
+  /** With "fetch", response types and error codes are those of axios's fetch adapter, and HTTP_PROXY is ignored. */
+  adapter?: "http" | "fetch";
+}
 
 export interface HttpOptions {
   /** Replaces the endpoint in the settings. */

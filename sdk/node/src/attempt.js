@@ -8,6 +8,7 @@ const { borrowController, returnController } = require("./controllers.js");
 const { RedirectError, TimeoutError, isError } = require("./errors.js");
 const { RedirectChain } = require("./redirects.js");
 const { bufferResponse } = require("./response.js");
+const { unwatchSignal, watchSignal } = require("./signals.js");
 
 const CONNECT_ERRORS = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
 const CALLER_ERRORS = ["ERR_INVALID_URL", "UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"];
@@ -111,7 +112,7 @@ async function attempt(send, { url, init }, timer) {
   const { loan } = timer;
   const { controller } = loan;
   const cancel = () => controller.abort(init.signal?.reason);
-  if (!init.stream) init.signal?.addEventListener("abort", cancel);
+  if (!init.stream) watchSignal(init.signal, cancel);
   const signal = init.stream && init.signal ? AbortSignal.any([controller.signal, init.signal]) : controller.signal;
   const redirects = (timer.redirects = new RedirectChain(send));
   const hasRivals = openAttempts++ > 0;
@@ -139,7 +140,7 @@ async function attempt(send, { url, init }, timer) {
   } finally {
     openAttempts--;
     timer.stop();
-    init.signal?.removeEventListener("abort", cancel);
+    unwatchSignal(init.signal, cancel);
   }
 }
 

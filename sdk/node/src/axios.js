@@ -4,7 +4,8 @@
 /** @import * as api from "./api.js" */
 const http = require("node:http");
 const https = require("node:https");
-const { PassThrough, Readable, finished } = require("node:stream");
+const { Readable, finished } = require("node:stream");
+const { isPipedForm, pipeToStream } = require("./bodies.js");
 const { RedirectError, TimeoutError } = require("./errors.js");
 
 const OLDEST_MINOR_VERSION = 12;
@@ -13,12 +14,16 @@ const CONNECTION_OPTIONS = ["httpAgent", "httpsAgent", "proxy", "socketPath", "t
 
 /**
  * @param {any} axios @param {(options: api.HttpOptions) => api.LiveFetch} createLiveFetch
- * @param {api.HttpOptions} options
+ * @param {api.AxiosOptions} options
  */
 function createAxios(axios, createLiveFetch, options) {
   const [major, minor] = String(axios.VERSION).split(".").map(Number);
   if (!(major > 1 || (major === 1 && minor >= OLDEST_MINOR_VERSION))) {
     throw new TypeError(`axios ${axios.VERSION} would bypass the live settings; use 1.${OLDEST_MINOR_VERSION} or later`);
+  }
+  if (options.adapter === "fetch") return createFetchAxios(axios, createLiveFetch(options));
+  if (options.adapter !== undefined && options.adapter !== "http") {
+    throw new TypeError('adapter must be "http" or "fetch"; set any other adapter on the instance');
   }
   const liveFetch = createLiveFetch({ ...options, fetch: (url, init) => init.axiosCall.send(url, init) });
   // Without a Request class, axios passes its options to the fetch as they are.
@@ -39,6 +44,23 @@ function createAxios(axios, createLiveFetch, options) {
     if (!liveAdapters.has(config.adapter)) config.adapter = createAdapter(config.adapter);
     const ignoredOption = needsFetch(config) && CONNECTION_OPTIONS.find((name) => config[name]);
     if (ignoredOption) throw new TypeError(`${ignoredOption} has no effect together with a dispatcher or a fetch`);
+    return config;
+  });
+  return instance;
+}
+
+/** Returns an instance whose fetch adapter makes the whole call. @param {any} axios @param {api.LiveFetch} liveFetch */
+function createFetchAxios(axios, liveFetch) {
+  // Without a Request class, axios passes relative paths on. Like axios itself, the calls follow redirects.
+  /** @type {api.LiveFetch} */
+  const fetch = (url, init) => liveFetch(url, { redirect: "follow", ...init });
+  const instance = axios.create({ adapter: "fetch", env: { fetch, Request: null } });
+  instance.interceptors.request.use((/** @type {any} */ config) => {
+    if (config.adapter !== "fetch" || config.env.fetch !== fetch) {
+      throw new TypeError("another adapter or fetch would bypass the live settings");
+    }
+    const ignoredOption = CONNECTION_OPTIONS.find((name) => config[name]);
+    if (ignoredOption) throw new TypeError(`${ignoredOption} has no effect here; pass a dispatcher instead`);
     return config;
   });
   return instance;
@@ -107,16 +129,8 @@ class AxiosCall {
       config.headers.set("Authorization", `Basic ${login.toString("base64")}`);
     }
     let body = config.data;
-    if (typeof body?.getHeaders === "function" && typeof body.getBoundary === "function") {
-      config.headers.set(body.getHeaders());
-    }
-    if (typeof body?.pipe === "function") {
-      // The forms of the package form-data are streams that can only be piped.
-      const bytes = new PassThrough();
-      body.on("error", (/** @type {Error} */ error) => bytes.destroy(error));
-      body.pipe(bytes);
-      body = bytes;
-    }
+    if (isPipedForm(body)) config.headers.set(body.getHeaders());
+    if (typeof body?.pipe === "function") body = pipeToStream(body);
     return {
       method: config.method,
       headers: config.headers.toJSON(),
@@ -129,6 +143,7 @@ class AxiosCall {
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) =>
         url.startsWith("https:") ? (config.httpsAgent ?? https.globalAgent) : (config.httpAgent ?? http.globalAgent),
+      keepsForm: typeof this.#otherAdapter === "function",
       axiosCall: this,
     };
   }

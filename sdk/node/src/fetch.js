@@ -8,12 +8,14 @@
 /** @import { Integration } from "./integration.js" */
 /** @import { PreparedRequest } from "./request.js" */
 const { AttemptTimer, attempt } = require("./attempt.js");
+const { isPipedForm, withStreamedForm } = require("./bodies.js");
 const { CircuitOpenError, TimeoutError } = require("./errors.js");
 const { isRedirect } = require("./redirects.js");
 const { hasOriginOf, needsBuffering, prepare, selectSettings, withBufferedBody } = require("./request.js");
 const { discardBody } = require("./response.js");
 const { computeDelayMs, findErrorRow, isFailure, isRetryable } = require("./retries.js");
 const { REFRESH_ACTION } = require("./settings.js");
+const { keepSingleTrace } = require("./single-trace.js");
 const { RetryDetector } = require("./stacked-retries.js");
 const { sleep, waitAtMost } = require("./timing.js");
 const { Token } = require("./token.js");
@@ -54,15 +56,18 @@ function createLiveFetch(integration, gate, options) {
   return async (input, init = {}) => {
     const startedAt = performance.now();
     const contract = selectSettings(input, init, integration.contract(gate.name), options);
+    if (isPipedForm(init.body)) init = withStreamedForm(init);
     if (needsBuffering(input, init)) init = await withBufferedBody(input, init, contract.timeouts.totalMs);
     const request = prepare(input, init, contract, options);
     addTracingHeaders(request.init.headers, integration.settings.tracing);
     const call = new Call(contract, gate, request, startedAt);
     warnOfRetries(request);
+    const endTrace = keepSingleTrace(request.init.headers.traceparent);
     let response;
     try {
       response = await call.run(send ?? fetch, selectToken(request.url, contract));
     } finally {
+      endTrace?.();
       if (call.attempts) detector.remember(request, response?.status ?? 0);
     }
     const { action } = response.verdict;

@@ -53,7 +53,7 @@ class Integration {
     return createLiveFetch(this, this.#getGate(contract), options);
   }
 
-  /** @param {any} axios @param {string} contract @param {api.HttpOptions} options */
+  /** @param {any} axios @param {string} contract @param {api.AxiosOptions} options */
   axios(axios, contract, options = {}) {
     return createAxios(axios, (httpOptions) => this.http(contract, httpOptions), options);
   }

@@ -2,6 +2,7 @@
 
 /** Publishes the counters to OpenTelemetry, if the program has installed its API. */
 /** @import { Integration } from "./integration.js" */
+const { loadApi } = require("./opentelemetry.js");
 const { VERSION } = require("./version.js");
 
 const COUNTERS = /** @type {const} */ ([
@@ -34,14 +35,6 @@ function publishMetrics(integration) {
   };
   meter.addBatchObservableCallback(observe, [...counters, breaker]);
   return () => meter.removeBatchObservableCallback(observe, [...counters, breaker]);
-}
-
-function loadApi() {
-  try {
-    return require("@opentelemetry/api");
-  } catch {
-    return undefined;
-  }
 }
 
 exports.publishMetrics = publishMetrics;

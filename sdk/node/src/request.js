@@ -3,6 +3,7 @@
 /** Turns the arguments of fetch into a request that can be sent several times. */
 /** @import { CallOptions, Contract, HttpOptions } from "./api.js" */
 const { randomUUID } = require("node:crypto");
+const { copyBody, encodeForm, isForm } = require("./bodies.js");
 const { NoSettingsError, TimeoutError } = require("./errors.js");
 const { SAFE_METHODS, selectOperation } = require("./operations.js");
 
@@ -10,6 +11,7 @@ const { SAFE_METHODS, selectOperation } = require("./operations.js");
  * @typedef {object} SenderOptions
  * @property {unknown} [agent] node-fetch's agent of node:http
  * @property {(url: string) => unknown} [selectAgent] returns the agent that axios uses
+ * @property {boolean} [keepsForm] whether the sender, such as a mock of axios, must get a FormData as it is
  * @property {string} [retrySign] what shows that a library has repeated the request
  */
 
@@ -100,7 +102,20 @@ function prepare(input, init, contract, options) {
   const redirect = init.redirect ?? "manual";
   const expectsRedirects = init.redirect === "manual";
   const fullInit = { signal: null, ...init, method, headers, dispatcher, redirect };
+  if (init.body && (contract.retry.maxRetries > 0 || options.credentials)) fixBody(fullInit);
   return { url, init: fullInit, callerKey, isRepeatable, expectsRedirects };
+}
+
+/** @param {PreparedRequest["init"] & { axiosCall?: unknown }} init */
+function fixBody(init) {
+  if (!isForm(init.body) || init.keepsForm) {
+    init.body = copyBody(init.body);
+    return;
+  }
+  const form = encodeForm(init.body);
+  init.body = form;
+  // axios has set a type without a boundary by now.
+  if (init.axiosCall) init.headers["content-type"] = form.type;
 }
 
 /** Without an endpoint, the caller's own URL counts as one. @param {string} url @param {string | undefined} endpoint */

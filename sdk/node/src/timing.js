@@ -1,7 +1,7 @@
 "use strict";
 
 /** Random delays, backoff and Retry-After. */
-const { setTimeout } = require("node:timers/promises");
+const { unwatchSignal, watchSignal } = require("./signals.js");
 
 const MAX_RETRY_AFTER_MS = 3_600_000;
 
@@ -15,8 +15,12 @@ function pickBetween(low, high) {
  * @param {number} ms @param {AbortSignal | null} [signal]
  */
 async function sleep(ms, signal) {
-  // Timers can fire up to a millisecond early.
-  await setTimeout(Math.ceil(ms) + 1, undefined, { signal: signal ?? undefined }).catch(() => signal?.throwIfAborted());
+  const endsAt = performance.now() + ms;
+  const never = new Promise(() => {});
+  await waitAtMost(never, ms, signal);
+  // Timers can fire up to a millisecond early. A larger gap means that a test has replaced them.
+  const earlyMs = endsAt - performance.now();
+  if (earlyMs > 0 && earlyMs < 2) await waitAtMost(never, earlyMs + 1, signal);
 }
 
 /**
@@ -25,15 +29,20 @@ async function sleep(ms, signal) {
  * @returns {Promise<T | undefined>} undefined if the time is over
  */
 async function waitAtMost(promise, ms, signal) {
-  const controller = new AbortController();
-  const cancel = () => controller.abort(signal?.reason);
-  if (signal?.aborted) cancel();
-  signal?.addEventListener("abort", cancel);
+  let timer;
+  let cancel = () => {};
   try {
-    return await Promise.race([promise, sleep(Math.max(0, ms), controller.signal).then(() => undefined)]);
+    return await new Promise((resolve, reject) => {
+      promise.then(resolve, reject);
+      cancel = () => reject(signal?.reason);
+      if (signal?.aborted) cancel();
+      watchSignal(signal, cancel);
+      // The global timer is what Jest's fake timers replace.
+      timer = setTimeout(() => resolve(undefined), Math.ceil(Math.max(0, ms)));
+    });
   } finally {
-    signal?.removeEventListener("abort", cancel);
-    controller.abort();
+    clearTimeout(timer);
+    unwatchSignal(signal, cancel);
   }
 }
 

@@ -17,3 +17,21 @@ test("a reset connection is retried", async () => {
     server.close().closeAllConnections();
   }
 });
+
+test("fake timers advance the delay of a retry", async () => {
+  const retry = { max_retries: 1, delays_ms: [30_000], jitter: "none", retry_on_statuses: [500] };
+  const registry = new OfflineRegistry({ orders: { contracts: { api: { endpoint: "http://api.invalid", retry } } } });
+  const statuses = [500, 204];
+  const fetch = async () => new Response(null, { status: statuses.shift() });
+  const client = (await registry.integration("orders")).http("api", { fetch });
+  jest.useFakeTimers();
+  try {
+    const call = client("a");
+    await jest.advanceTimersByTimeAsync(29_999);
+    expect(statuses).toEqual([204]);
+    await jest.advanceTimersByTimeAsync(1);
+    expect((await call).status).toBe(204);
+  } finally {
+    jest.useRealTimers();
+  }
+});

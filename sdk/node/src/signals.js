@@ -1,0 +1,35 @@
+"use strict";
+
+/** Calls that share an AbortSignal share one listener, because Node.js warns of a leak from the eleventh. */
+
+/** @type {WeakMap<AbortSignal, { listeners: Set<() => void>, notify: () => void }>} */
+const subscriptions = new WeakMap();
+
+/** @param {AbortSignal | null | undefined} signal @param {() => void} listener */
+function watchSignal(signal, listener) {
+  if (!signal) return;
+  let subscription = subscriptions.get(signal);
+  if (!subscription) {
+    const listeners = new Set();
+    const notify = () => {
+      for (const abort of [...listeners]) abort();
+    };
+    subscription = { listeners, notify };
+    subscriptions.set(signal, subscription);
+    signal.addEventListener("abort", notify);
+  }
+  subscription.listeners.add(listener);
+}
+
+/** @param {AbortSignal | null | undefined} signal @param {() => void} listener */
+function unwatchSignal(signal, listener) {
+  const subscription = signal && subscriptions.get(signal);
+  if (!subscription) return;
+  subscription.listeners.delete(listener);
+  if (subscription.listeners.size) return;
+  signal.removeEventListener("abort", subscription.notify);
+  subscriptions.delete(signal);
+}
+
+exports.watchSignal = watchSignal;
+exports.unwatchSignal = unwatchSignal;

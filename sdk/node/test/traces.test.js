@@ -1,0 +1,42 @@
+/** The trace that a provider receives, with OpenTelemetry's own SDK and instrumentation. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+import { propagation, ROOT_CONTEXT, trace } from "@opentelemetry/api";
+import { UndiciInstrumentation } from "@opentelemetry/instrumentation-undici";
+import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { OfflineRegistry } from "../src/index.js";
+
+const TRACE = "a".repeat(32);
+const INCOMING = { traceparent: `00-${TRACE}-${"b".repeat(16)}-01`, tracestate: "v=1" };
+const SET_UPS = {
+  "no instrumentation": [undefined, "checkout"],
+  "an instrumentation": [{}, "GET"],
+  "an instrumentation that skips the request": [{ ignoreRequestHook: () => true }, "checkout"],
+  "an instrumentation that starts after the first call": [{}, "GET"],
+};
+const exporter = new InMemorySpanExporter();
+new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register();
+
+for (const [name, [options, parentName]] of Object.entries(SET_UPS)) {
+  test(`a request has one traceparent with ${name}`, async (t) => {
+    const instrumentation = options && new UndiciInstrumentation(options);
+    t.after(() => instrumentation?.disable());
+    const server = createServer((request, response) => response.end(JSON.stringify(request.headers)));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    t.after(() => server.close().closeAllConnections());
+    const api = { endpoint: `http://127.0.0.1:${server.address().port}` };
+    const integration = await new OfflineRegistry({ orders: { contracts: { api } } }).integration("orders");
+    const call = (span) =>
+      integration
+        .http("api")("a")
+        .finally(() => span.end());
+    const context = propagation.extract(ROOT_CONTEXT, INCOMING);
+    const response = await trace.getTracer("shop").startActiveSpan("checkout", {}, context, call);
+    const headers = await response.json();
+    const parent = exporter.getFinishedSpans().findLast((span) => span.name === parentName);
+    assert.equal(headers.traceparent, `00-${TRACE}-${parent.spanContext().spanId}-01`);
+    assert.equal(headers.tracestate, "v=1");
+  });
+}
