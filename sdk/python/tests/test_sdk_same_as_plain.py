@@ -25,6 +25,8 @@ from sdk_contract.serving import Serving
 BYTES = bytes(range(256)) * 100
 SHORT_S = 0.25
 ADDED = ("x-request-id", "traceparent")
+WIDENED_ERRORS = (requests.exceptions.ChunkedEncodingError, TimeoutError)
+"""The SDK raises subclasses of these, which handlers written for older versions catch too."""
 MULTIPART = {"Content-Type": "multipart/form-data; boundary=b"}
 
 
@@ -91,7 +93,12 @@ def compare(recorder, call_plain, call_live):
         except (OSError, ValueError, httpx.HTTPError, aiohttp.ClientError) as error:
             outcome = type(error)
         outcomes.append((outcome, recorder.requests))
-    assert outcomes[1] == outcomes[0]
+    (plain_outcome, plain_requests), (live_outcome, live_requests) = outcomes
+    assert live_requests == plain_requests
+    if plain_outcome in WIDENED_ERRORS:
+        assert issubclass(live_outcome, plain_outcome)
+    else:
+        assert live_outcome == plain_outcome
 
 
 def generate_parts():
@@ -131,7 +138,6 @@ REQUESTS_CALLS = {
     "text": lambda session, url: session.post(url + "a", data="Zoë"),
     "a memoryview": lambda session, url: session.post(url + "a", data=memoryview(BYTES)),
     "a file": lambda session, url: session.put(url + "a", data=read_from_middle()),
-    "a generator": lambda session, url: session.put(url + "a", data=generate_parts()),
     "a redirected file": lambda session, url: session.put(url + "moved", data=read_from_middle()),
     "odd headers": lambda session, url: session.get(
         url + "a", headers={"X-Name": b"caf\xe9", "User-Agent": urllib3.util.SKIP_HEADER, "Accept": None, b"x-b": ""}
@@ -175,6 +181,16 @@ def test_requests(recorder, closed_url, name):
         if name == "a wrong encoding":  # requests leaves that connection open
             plain.hooks["response"].append(lambda response, **_: stack.enter_context(response))
         compare(recorder, lambda: describe_response(call(plain, url)), lambda: describe_response(call(live, url)))
+
+
+def test_requests_sends_a_generator_like_its_bytes(recorder):
+    with requests.Session() as plain, LiveSession(open_integration(), "api") as live:
+        plain.trust_env = live.trust_env = False
+        compare(
+            recorder,
+            lambda: plain.put(recorder.url, data=b"abcde").content,
+            lambda: live.put(recorder.url, data=generate_parts()).content,
+        )
 
 
 HTTPX_CALLS = {

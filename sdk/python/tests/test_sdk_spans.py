@@ -7,9 +7,11 @@ import httpx
 import pytest
 from conftest import Call
 from integration_registry import Integration, tracing
+from integration_registry.for_requests import LiveSession
 from integration_registry.settings import Tracing
 from integration_registry.spans import calling
 from opentelemetry import trace as telemetry
+from opentelemetry.instrumentation.requests import RequestsInstrumentor
 from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
@@ -95,3 +97,18 @@ def test_without_opentelemetry_the_headers_are_the_same(
         call(make_integration(), "GET")
     trace, span, flags = get_sent_ids(provider)
     assert (trace, flags) == (TRACE, "01") and span != SPAN
+
+
+def test_an_instrumented_library_has_one_client_span(
+    make_integration: Obeying, provider: Provider, spans: Spans
+) -> None:
+    RequestsInstrumentor().instrument()
+    try:
+        with LiveSession(make_integration(), "payments-api") as session:
+            session.get("payments")
+    finally:
+        RequestsInstrumentor().uninstrument()
+    own_span, client_span = spans()
+    assert (own_span.kind, client_span.kind) == (telemetry.SpanKind.INTERNAL, telemetry.SpanKind.CLIENT)
+    assert client_span.context
+    assert get_sent_ids(provider)[1] == f"{client_span.context.span_id:016x}"

@@ -112,6 +112,8 @@ class RequestTraits:
     method: str
     has_key: bool = False
     can_refresh: bool = False
+    has_same_body: Callable[[], bool] = lambda: True
+    """Whether another attempt would send the bytes of the first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +156,7 @@ def converse(
     was_refreshed = False
     last: Answered | Failed | None = None
     queued_s = 0.0
-    while True:
+    while last is None or traits.has_same_body():
         asked_at = clock()
         entered = yield from _enter(contract, gate, ends_at, clock, is_first=last is None)
         if not isinstance(entered, Permit):
@@ -189,6 +191,7 @@ def converse(
         retries += 1
         if wait_s:
             yield Wait(wait_s)
+    return _build_verdict(contract, last, attempts, stopped_by="unsafe")
 
 
 def _enter(

@@ -1,4 +1,4 @@
-"""Errors raised by the client itself. All but NoSettings are httpx errors, so that existing handlers catch them."""
+"""Errors raised by the client itself. They are httpx errors, so that existing handlers catch them."""
 
 import math
 
@@ -48,5 +48,8 @@ class OutOfTime(PolicyError, httpx.TimeoutException):
     """The time limit of the call ended before the response was complete."""
 
 
-class NoSettings(LookupError):
+class NoSettings(PolicyError, LookupError):
     """There are no settings for this integration or contract: no default, no file, and no response of the registry."""
+
+    def __init__(self, message: str = "") -> None:
+        super().__init__(message)

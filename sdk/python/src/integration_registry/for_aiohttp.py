@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
 from types import SimpleNamespace
 from typing import Any
@@ -11,15 +11,16 @@ import aiohttp
 import httpx
 from aiohttp import ClientHandlerType, ClientRequest, ClientResponse
 from aiohttp.connector import Connection
-from aiohttp.payload import AsyncIterablePayload
+from aiohttp.payload import AsyncIterablePayload, Payload
 from aiohttp.tracing import Trace
 from yarl import URL
 
 from . import errors
+from .bodies import take_fingerprint
 from .call_state import CallState
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
-from .integration import Integration
+from .integration import Integration, Outlet
 from .policy import Exchange, Policy, list_changed_headers, read_answer
 
 __all__ = ["CircuitOpen", "LimitReached", "open_session"]
@@ -37,7 +38,20 @@ class WaitTooLong(errors.WaitTooLong, LimitReached, aiohttp.ConnectionTimeoutErr
     """The SDK's error, which handlers for aiohttp catch too."""
 
 
-_OWN_ERRORS = {errors.CircuitOpen: CircuitOpen, errors.LimitReached: LimitReached, errors.WaitTooLong: WaitTooLong}
+class NoSettings(errors.NoSettings, aiohttp.ClientConnectionError):
+    """The SDK's error, which handlers for aiohttp catch too."""
+
+
+class InvalidResponse(aiohttp.ClientResponseError, aiohttp.ClientConnectionError):
+    """The answer is not HTTP. Programs catch either type."""
+
+
+_OWN_ERRORS = {
+    errors.CircuitOpen: CircuitOpen,
+    errors.LimitReached: LimitReached,
+    errors.WaitTooLong: WaitTooLong,
+    errors.NoSettings: NoSettings,
+}
 
 
 def open_session(
@@ -46,11 +60,15 @@ def open_session(
     *,
     base_url: str | None = None,
     credentials: Credentials | None = None,
+    keep_base_path: bool = True,
     **options: Any,
 ) -> aiohttp.ClientSession:
-    """Return a session. `options` are those of aiohttp. Raises NoSettings if there is no endpoint and no `base_url`."""
+    """Return a session. `options` are those of aiohttp. Raises NoSettings if there is no endpoint and no `base_url`.
+
+    Without `keep_base_path`, a leading slash replaces the endpoint's path, as in plain aiohttp.
+    """
     outlet = integration.outlet(contract)
-    get_base_url: Callable[[], str] = (lambda: str(base_url)) if base_url else outlet.endpoint
+    get_base_url = partial(_get_base_url, outlet, base_url)
     middleware = partial(_apply_policy, Policy(outlet, credentials), get_base_url)
     middlewares = (*options.pop("middlewares", ()), middleware)
     request_class: type = _Request
@@ -59,11 +77,27 @@ def open_session(
     first_url = _parse_base_url(get_base_url())
     session = aiohttp.ClientSession(first_url, middlewares=middlewares, request_class=request_class, **options)
     # aiohttp has no options for these: its base URL is fixed, and it repeats a whole call whose connection broke.
-    vars(session).update(_build_url=partial(_build_url, get_base_url), _retry_connection=False)
+    vars(session).update(_build_url=partial(_build_url, get_base_url, keep_base_path), _retry_connection=False)
     assert session.connector is not None
     if "connect" not in vars(session.connector):
         vars(session.connector)["connect"] = partial(_connect, session.connector.connect)
     return session
+
+
+def _get_base_url(outlet: Outlet, base_url: str | None) -> str:
+    try:
+        return str(base_url or outlet.endpoint())
+    except errors.NoSettings as error:
+        raise NoSettings(str(error)) from None
+
+
+def _iter_payloads(body: object) -> Iterator[Payload]:
+    """Yield a body, or the parts of a form."""
+    if isinstance(body, aiohttp.MultipartWriter):
+        for part, _, _ in body:
+            yield from _iter_payloads(part)
+    elif isinstance(body, Payload):
+        yield body
 
 
 class _Request(ClientRequest):
@@ -80,10 +114,12 @@ async def _apply_policy(
     policy: Policy, get_base_url: Callable[[], str], request: ClientRequest, handler: ClientHandlerType
 ) -> ClientResponse:
     assert isinstance(request, _Request)
-    if isinstance(request.body, AsyncIterablePayload):
-        await request.body.as_bytes()  # keeps the body for further attempts
+    payloads = list(_iter_payloads(request.body))
+    for payload in payloads:
+        if isinstance(payload, AsyncIterablePayload):
+            await payload.as_bytes()  # keeps the body for further attempts
     call = CallState(get_base_url(), is_streamed=True, expects_redirects=True)
-    exchange = _Exchange(request, handler)
+    exchange = _Exchange(request, handler, payloads)
     request.exchange, request.follows_settings = exchange, True
     try:
         await policy.run_async(call, exchange, exchange.attempt)
@@ -107,14 +143,19 @@ async def _apply_policy(
 class _Exchange(Exchange):
     response: ClientResponse | None = None
 
-    def __init__(self, request: ClientRequest, handler: ClientHandlerType) -> None:
+    def __init__(self, request: ClientRequest, handler: ClientHandlerType, payloads: list[Payload]) -> None:
         self.method, self.url, self.headers = request.method, request.url, request.headers
         self._request, self._handler = request, handler
+        self._fingerprints = {payload: take_fingerprint(payload._value) for payload in payloads}
+
+    def has_same_body(self) -> bool:
+        return all(
+            not payload.consumed and take_fingerprint(payload._value) == fingerprint
+            for payload, fingerprint in self._fingerprints.items()
+        )
 
     async def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
         self.discard()
-        if command.attempt > 1 and getattr(self._request.body, "consumed", False):
-            raise aiohttp.ClientPayloadError("the body can't be sent again; pass bytes, or a file that can seek")
         if signed:
             self._request.headers.update(list_changed_headers(self, signed))
         self._command = command
@@ -146,7 +187,12 @@ class _Exchange(Exchange):
         self.error = error
         is_ours = self._timeout.expired()
         if not is_ours and not isinstance(error, aiohttp.ClientError):
-            raise error  # the caller's total time is over, which ends the call like a cancellation
+            # That ends the call like a cancellation.
+            raise aiohttp.ServerTimeoutError("the total timeout of the session or request is over") from error
+        if type(error) is aiohttp.ClientResponseError:
+            self.error = InvalidResponse(
+                error.request_info, error.history, status=error.status, message=error.message, headers=error.headers
+            )
         if self._command.is_queued:
             self.error = aiohttp.ConnectionTimeoutError("no connection became free in time; the request was not sent")
             return Failed("not_sent")
@@ -189,13 +235,13 @@ def _parse_base_url(text: str) -> URL:
     return URL(text.removesuffix("/") + "/")
 
 
-def _build_url(get_base_url: Callable[[], str], target: str | URL) -> URL:
+def _build_url(get_base_url: Callable[[], str], keep_base_path: bool, target: str | URL) -> URL:
     """Keep the endpoint's path before `/payments`, as the other clients do. `/v1/payments` already has it."""
     url = URL(target)
     if url.absolute:
         return url
     base_url = _parse_base_url(get_base_url())
-    if url.raw_path.startswith("/") and not f"{url.raw_path}/".startswith(base_url.raw_path):
+    if keep_base_path and url.raw_path.startswith("/") and not f"{url.raw_path}/".startswith(base_url.raw_path):
         url = url.with_path(base_url.raw_path + url.raw_path[1:], encoded=True, keep_query=True, keep_fragment=True)
     return base_url.join(url)
 

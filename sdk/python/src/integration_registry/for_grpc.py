@@ -14,7 +14,7 @@ from typing import Any
 
 import grpc
 
-from . import errors, trace
+from . import errors, spans, trace
 from .call_state import CallState
 from .calls import FINAL_ACTIONS, RETRY_ACTIONS, Answered, Failed, RequestTraits, Send, Wait, converse
 from .integration import Integration, Outlet
@@ -69,6 +69,10 @@ class Rejected(grpc.aio.AioRpcError, grpc.Call):  # type: ignore[misc]
 
     def add_callback(self, callback: Callable[[], None]) -> bool:
         return False
+
+
+class NoSettings(Rejected, errors.NoSettings):
+    """The SDK's error, which handlers for gRPC catch too."""
 
 
 def intercept(
@@ -308,7 +312,10 @@ class _StreamGuard(
 
 
 def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata: Iterable[Any] | None) -> Steps:
-    contract = _select_settings(outlet.contract(), path)
+    try:
+        contract = _select_settings(outlet.contract(), path)
+    except errors.NoSettings as error:
+        raise NoSettings(str(error), grpc.StatusCode.UNAVAILABLE) from error
     call = CallState("", contract=contract)
     metadata, has_key = _complete_metadata(list(caller_metadata or ()), outlet, contract)
     caller_ends_at = math.inf if timeout is None else call.started_at + timeout
@@ -374,6 +381,8 @@ def _complete_metadata(pairs: list[Any], outlet: Outlet, contract: Contract) -> 
     if key_name:
         headers.setdefault(key_name.lower(), trace.new_uuid())
     trace.add_headers(headers, outlet.tracing(), _RANDOM)
+    if "traceparent" not in caller_names and spans.is_recording():
+        spans.propagate_active_span(headers)
     return [*pairs, *(pair for pair in headers.items() if pair[0] not in caller_names)], bool(key_name)
 
 

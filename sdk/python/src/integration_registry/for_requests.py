@@ -1,6 +1,7 @@
 """A session of `requests` that follows the settings. The session's own adapters send each attempt."""
 
 import copy
+import io
 import re
 import time
 from collections.abc import Callable, Iterator
@@ -14,12 +15,14 @@ import urllib3
 from requests.adapters import BaseAdapter, HTTPAdapter
 from requests.exceptions import ChunkedEncodingError, ContentDecodingError, ProxyError, RetryError
 
-from . import errors, forks
+from . import errors, forks, spans
+from .bodies import take_fingerprint
 from .call_state import CallState
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
 from .integration import Integration
 from .policy import Exchange, Policy, list_changed_headers, read_answer
+from .requests_errors import AttemptTimeout, BrokenBody, widen_stream_errors
 from .stacked_retries import warn_of_retries
 from .urllib3_deadline import TIMER, Timer, add_deadlines
 
@@ -43,17 +46,25 @@ class WaitTooLong(errors.WaitTooLong, LimitReached, requests.ConnectTimeout):  #
     """The SDK's error, which handlers for `requests` catch too."""
 
 
-class AttemptTimeout(requests.ReadTimeout, requests.ConnectionError):
-    """The settings ended an attempt while a body was on its way. `requests` calls that a ConnectionError."""
+class NoSettings(errors.NoSettings, requests.ConnectionError):  # type: ignore[misc]
+    """The SDK's error, which handlers for `requests` catch too."""
 
 
-_OWN_ERRORS = {errors.CircuitOpen: CircuitOpen, errors.LimitReached: LimitReached, errors.WaitTooLong: WaitTooLong}
+_OWN_ERRORS = {
+    errors.CircuitOpen: CircuitOpen,
+    errors.LimitReached: LimitReached,
+    errors.WaitTooLong: WaitTooLong,
+    errors.NoSettings: NoSettings,
+}
 
 
 class LiveSession(requests.Session, forks.ForkAware):
-    """Relative URLs are resolved against the endpoint in the current settings, or `base_url`."""
+    """Relative URLs are resolved against the endpoint in the current settings, or `base_url`.
 
-    __attrs__ = [*requests.Session.__attrs__, "_policy", "_get_base_url"]
+    With `decode_raw`, `response.raw` decompresses the body.
+    """
+
+    __attrs__ = [*requests.Session.__attrs__, "_policy", "_get_base_url", "_decode_raw"]
 
     def __init__(
         self,
@@ -62,8 +73,10 @@ class LiveSession(requests.Session, forks.ForkAware):
         *,
         base_url: str | None = None,
         credentials: Credentials | None = None,
+        decode_raw: bool = False,
     ) -> None:
         super().__init__()
+        self._decode_raw = decode_raw
         outlet = integration.outlet(contract)
         self._policy = Policy(outlet, credentials)
         self._get_base_url: Callable[[], str] = lambda: base_url or outlet.endpoint()
@@ -82,8 +95,12 @@ class LiveSession(requests.Session, forks.ForkAware):
     def prepare_request(self, request: requests.Request) -> requests.PreparedRequest:
         url = request.url.decode() if isinstance(request.url, bytes) else str(request.url)
         if not _ABSOLUTE_URL.match(url):
+            try:
+                base_url = self._get_base_url()
+            except errors.NoSettings as error:
+                raise NoSettings(str(error)) from None
             request = copy.copy(request)
-            request.url = f"{self._get_base_url().removesuffix('/')}/{url.removeprefix('/')}"
+            request.url = f"{base_url.removesuffix('/')}/{url.removeprefix('/')}"
         return super().prepare_request(request)
 
     def send(self, request: requests.PreparedRequest, **kwargs: Any) -> requests.Response:
@@ -137,6 +154,10 @@ class _PolicyAdapter(BaseAdapter):
         if exchange.error is not None:
             raise exchange.error
         assert exchange.response is not None
+        if stream:
+            widen_stream_errors(exchange.response)
+        if self._session._decode_raw and isinstance(exchange.response.raw, urllib3.HTTPResponse):
+            exchange.response.raw.decode_content = True
         # Authentication hooks send further requests through the connection.
         exchange.response.connection = self  # type: ignore[assignment]
         return exchange.response
@@ -168,13 +189,21 @@ class _Exchange(Exchange):
         is_in_memory = _is_in_memory(request.body)
         self._body_position = None if is_in_memory else _find_position(request.body)
         if self._body_position is None and not is_in_memory:
-            self._request.body = list(_iter_parts(request.body))
+            self._request.body = _read_body(request.body)
+            self.headers.pop("Transfer-Encoding", None)
+            self.headers["Content-Length"] = str(len(self._request.body))
+        self._fingerprint = take_fingerprint(self._request.body)
+
+    def has_same_body(self) -> bool:
+        return take_fingerprint(self._request.body) == self._fingerprint
+
+    def is_instrumented(self) -> bool:
+        return spans.is_instrumented(urllib3.HTTPConnectionPool.urlopen, "urllib3")
 
     def copy_for_credentials(self) -> httpx.Request:
         request = super().copy_for_credentials()
         self._rewind()
-        parts = _iter_parts(self._request.body)
-        request.stream = httpx.ByteStream(b"".join(part.encode() if isinstance(part, str) else part for part in parts))
+        request.stream = httpx.ByteStream(_read_body(self._request.body))
         request.read()
         return request
 
@@ -228,6 +257,8 @@ class _Exchange(Exchange):
             message = "no connection became free in time; the request was not sent"
             self.error = requests.ConnectTimeout(message, request=self._request)
             return Failed("not_sent")
+        if isinstance(error, ChunkedEncodingError):
+            self.error = BrokenBody(*error.args, request=self._request)
         causes = list(_iter_causes(error))
         if isinstance(error, requests.ConnectTimeout):
             return Failed("unreachable", timer.is_connect_timeout_callers)
@@ -260,6 +291,8 @@ def _parse_timeout(timeout: Any) -> urllib3.Timeout | None:
 
 def _find_position(body: Any) -> int | None:
     """Return where a file begins that can be read again from there."""
+    if isinstance(body, io.TextIOBase):
+        return None  # its length in bytes is only known once it is read
     try:
         position: int = body.tell()
         body.seek(position)
@@ -280,8 +313,11 @@ def _is_in_memory(body: Any) -> bool:
     return True
 
 
+def _read_body(body: Any) -> bytes:
+    return b"".join(part.encode() if isinstance(part, str) else part for part in _iter_parts(body))
+
+
 def _iter_parts(body: Any) -> Iterator[Any]:
-    """Yield a body in the chunks that urllib3 sends."""
     if hasattr(body, "read"):
         while part := body.read(BLOCK_BYTES):
             yield part

@@ -49,6 +49,14 @@ class Exchange:
     error: Exception | None = None
     """The library's own error, if the last attempt had one."""
 
+    def has_same_body(self) -> bool:
+        """Whether another attempt would send the bytes of the first."""
+        return True
+
+    def is_instrumented(self) -> bool:
+        """Whether OpenTelemetry makes a span for each attempt."""
+        return False
+
     def copy_for_credentials(self) -> httpx.Request:
         """Return the request of one attempt in the form that `Credentials` work on."""
         headers = [(_encode(name), _encode(value)) for name, value in self.headers.items()]
@@ -143,13 +151,21 @@ class Policy:
         call.last_result, call.is_redirected = None, False
         line = self.rules.line
         fingerprint = self._detector.inspect(exchange.method, exchange.url, exchange.headers, contract, line)
-        traits = RequestTraits(exchange.method, self._add_key(exchange, contract), can_refresh)
+        traits = RequestTraits(exchange.method, self._add_key(exchange, contract), can_refresh, exchange.has_same_body)
         commands = converse(contract, traits, line, clock=time.monotonic, random=_RANDOM, ends_at=call.ends_at)
         tracing = self.rules.tracing()
         try:
             if spans.is_recording():
                 url = httpx.URL(str(exchange.url))
-                with spans.calling(contract.name, exchange.method, url, exchange.headers, tracing, _RANDOM) as span:
+                with spans.calling(
+                    contract.name,
+                    exchange.method,
+                    url,
+                    exchange.headers,
+                    tracing,
+                    _RANDOM,
+                    is_instrumented=exchange.is_instrumented(),
+                ) as span:
                     verdict = yield from commands
                     spans.tell(span, verdict, exchange.error)
             else:

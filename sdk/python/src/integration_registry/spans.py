@@ -1,6 +1,7 @@
 """Creates an OpenTelemetry span for each call, if the program has `opentelemetry-api` installed."""
 
 import secrets
+import sys
 from collections.abc import Iterator, MutableMapping
 from contextlib import contextmanager
 from random import Random
@@ -30,11 +31,37 @@ def is_recording() -> bool:
     return IS_INSTALLED and not isinstance(telemetry.get_tracer_provider(), telemetry.ProxyTracerProvider)
 
 
+def is_instrumented(send: object, library: str) -> bool:
+    """Whether a library's function belongs to OpenTelemetry's instrumentation, or is wrapped by it."""
+    module = f"opentelemetry.instrumentation.{library}"
+    return module in sys.modules and (hasattr(send, "__wrapped__") or send.__module__ == module)
+
+
+def propagate_active_span(headers: MutableMapping[str, str]) -> None:
+    """Make the header traceparent name the active span, if there are both."""
+    span_context = telemetry.get_current_span().get_span_context()
+    if span_context.is_valid and "traceparent" in headers:
+        sampled = span_context.trace_flags & telemetry.TraceFlags.SAMPLED
+        headers["traceparent"] = f"00-{span_context.trace_id:032x}-{span_context.span_id:016x}-{sampled:02x}"
+        if span_context.trace_state:
+            headers["tracestate"] = span_context.trace_state.to_header()
+
+
 @contextmanager
 def calling(
-    contract: str, method: str, url: httpx.URL, headers: MutableMapping[str, str], settings: Tracing, random: Random
+    contract: str,
+    method: str,
+    url: httpx.URL,
+    headers: MutableMapping[str, str],
+    settings: Tracing,
+    random: Random,
+    *,
+    is_instrumented: bool = False,
 ) -> "Iterator[Span]":
-    """Run a call in a span, and add the tracing headers with its IDs."""
+    """Run a call in a span, and add the tracing headers with its IDs.
+
+    The span is internal if an instrumentation makes the client's span: inside it with `is_instrumented`, or around it.
+    """
     attributes: dict[str, str | int] = {
         "http.request.method": method,
         "server.address": url.host,
@@ -44,19 +71,27 @@ def calling(
     }
     parent = _build_parent_context(headers.get("traceparent"), settings, random)
     before = telemetry.get_current_span(parent).get_span_context()
+    is_inside_client_span = _names_client_span(headers.get("traceparent"))
+    kind = telemetry.SpanKind.CLIENT
+    if is_instrumented or is_inside_client_span:
+        kind = telemetry.SpanKind.INTERNAL
     with telemetry.get_tracer("integration_registry", VERSION).start_as_current_span(
         f"{method} {contract}",
         context=parent,
-        kind=telemetry.SpanKind.CLIENT,
+        kind=kind,
         attributes=attributes,
     ) as span:
         trace.add_headers(headers, settings, random)
-        span_context = span.get_span_context()
         # With a tracer that does nothing, there is no new span, only its parent.
-        if span_context.is_valid and span_context != before and "traceparent" in headers:
-            sampled = span_context.trace_flags & telemetry.TraceFlags.SAMPLED
-            headers["traceparent"] = f"00-{span_context.trace_id:032x}-{span_context.span_id:016x}-{sampled:02x}"
+        if span.get_span_context() != before and not is_inside_client_span:
+            propagate_active_span(headers)
         yield span
+
+
+def _names_client_span(traceparent: str | None) -> bool:
+    span = telemetry.get_current_span()
+    is_client = getattr(span, "kind", None) == telemetry.SpanKind.CLIENT
+    return is_client and f"-{span.get_span_context().span_id:016x}-" in (traceparent or "")
 
 
 def tell(span: "Span", verdict: Verdict, error: Exception | None) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 import anyio
 import httpx
 
+from . import spans
 from .call_state import CALL, CallState
 from .calls import Answered, Failed, Send, Verdict
 from .errors import OutOfTime
@@ -98,6 +99,10 @@ class _Exchange(Exchange):
         request.headers, request.stream = self._request.headers.copy(), httpx.ByteStream(self._request.content)
         request.extensions = dict(self._request.extensions)
         return request
+
+    def is_instrumented(self) -> bool:
+        send = getattr(self._transport, "handle_request", None) or self._transport.handle_async_request
+        return spans.is_instrumented(send, "httpx")
 
     def finish(self, verdict: Verdict) -> httpx.Response:
         if self.error is not None:
