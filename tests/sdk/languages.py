@@ -22,6 +22,16 @@ def require_node() -> None:
     find_program("npm")
 
 
+def install_node_packages() -> Path:
+    """Return the folder with the libraries that the SDK for Node.js is tested with."""
+    require_node()
+    sdk = PROJECT / "sdk" / "node"
+    modules = sdk / "node_modules"
+    if not modules.exists() or modules.stat().st_mtime < (sdk / "package-lock.json").stat().st_mtime:
+        run_command(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], sdk)
+    return modules
+
+
 def list_problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:
     """Return the cases that fail or are skipped."""
     results = run(harness, cases, {}, jobs=6)

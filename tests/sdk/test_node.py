@@ -12,7 +12,7 @@ from sdk_contract.registry import TOKEN, Registry
 
 from server.places import PROJECT
 from tests.database import owner_url
-from tests.sdk.languages import list_problems, read_examples, require_node, run_command, select_cases
+from tests.sdk.languages import install_node_packages, list_problems, read_examples, run_command, select_cases
 
 SDK = PROJECT / "sdk" / "node"
 OTHER_FACES = {
@@ -24,10 +24,7 @@ QUIETLY = ["--no-audit", "--no-fund", "--ignore-scripts"]
 
 @pytest.fixture(scope="module", autouse=True)
 def _tools() -> None:
-    require_node()
-    modules = SDK / "node_modules"
-    if not modules.exists() or modules.stat().st_mtime < (SDK / "package-lock.json").stat().st_mtime:
-        run_command(["npm", "ci", *QUIETLY], SDK)
+    install_node_packages()
 
 
 def test_node_sdk_passes_every_contract_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -80,6 +80,7 @@ LONG_GROUPS = {
         "tests/faults/test_release_races.py",
         "tests/planted/",
     ),
+    "released": ("tests/sdk/released/",),
     "sdks": (
         "tests/sdk/test_counted_calls.py",
         "tests/sdk/test_error_scenarios.py",

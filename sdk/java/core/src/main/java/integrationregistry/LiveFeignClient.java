@@ -41,12 +41,23 @@ public final class LiveFeignClient implements Client {
       Set.of("connection", "content-length", "expect", "host", "upgrade");
 
   private final LiveHttpClient client;
+  private final boolean ignoresOptions;
   /** Feign makes one template for a call, and uses it again when its Retryer repeats the call. */
   private final Set<RequestTemplate> sentTemplates =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   public LiveFeignClient(LiveHttpClient client) {
+    this(client, false);
+  }
+
+  private LiveFeignClient(LiveHttpClient client, boolean ignoresOptions) {
     this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
+    this.ignoresOptions = ignoresOptions;
+  }
+
+  /** Returns a copy that ignores the read timeout and {@code followRedirects} in Feign's options. */
+  public LiveFeignClient ignoringOptions() {
+    return new LiveFeignClient(client, true);
   }
 
   /** Returns a Feign builder with this client, and without Feign's own retries. */
@@ -75,6 +86,9 @@ public final class LiveFeignClient implements Client {
         values.forEach(value -> outgoing.header(name, value));
       }
     });
+    if (ignoresOptions) {
+      options = DEFAULT_OPTIONS;
+    }
     // Feign's default must not shorten a longer time of the settings.
     if (options.readTimeoutMillis() > 0 && options.readTimeoutMillis() != DEFAULT_OPTIONS.readTimeoutMillis()) {
       outgoing.timeout(Duration.ofMillis(options.readTimeoutMillis()));

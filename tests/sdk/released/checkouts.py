@@ -1,0 +1,43 @@
+"""The SDKs of the released commits, taken from the history of this repository."""
+
+import os
+import subprocess
+from pathlib import Path
+
+from server.demo.runtimes import SMALL_JVM, build_java_classpath
+from server.places import PROJECT
+from tests.programs import find_program
+from tests.sdk.languages import run_command
+
+COMMITS = {"0.3.0": "307f565", "0.4.0": "ced437a"}
+TODAY = "today"
+PROGRAMS = Path(__file__).parent / "programs"
+
+
+def extract_sdks(commit: str, folder: Path) -> Path:
+    find_program("git")
+    archive = subprocess.run(["git", "archive", commit, "sdk"], cwd=PROJECT, capture_output=True)
+    assert archive.returncode == 0, f"These tests need the whole history: {archive.stderr.decode()}"
+    subprocess.run(["tar", "-x"], cwd=folder, input=archive.stdout, check=True)
+    return folder / "sdk"
+
+
+def build_java_commands(sdks: dict[str, Path], folder: Path) -> dict[str, list[str]]:
+    """Compile the programs once, with the oldest SDK. Return the command that runs them with each SDK."""
+    today = os.pathsep.join(map(build_java_classpath, ("core", "spring-boot-starter")))
+    libraries = [entry for entry in today.split(os.pathsep) if not _is_part_of_sdk(entry)]
+    classpaths = {TODAY: today}
+    for release in COMMITS:
+        classpaths[release] = os.pathsep.join([str(folder / release), *libraries])
+        _compile(list(sdks[release].glob("java/*/src/main/**/*.java")), classpaths[release], folder / release)
+    _compile(list(PROGRAMS.glob("*.java")), classpaths["0.3.0"], folder)
+    return {release: ["java", *SMALL_JVM, "-cp", f"{folder}{os.pathsep}{path}"] for release, path in classpaths.items()}
+
+
+def _is_part_of_sdk(entry: str) -> bool:
+    return Path(entry).is_relative_to(PROJECT / "sdk") or "integration-registry" in Path(entry).name
+
+
+def _compile(sources: list[Path], classpath: str, target: Path) -> None:
+    options = [f"-J{option}" for option in SMALL_JVM]
+    run_command(["javac", *options, "-proc:none", "-cp", classpath, "-d", str(target), *map(str, sources)], PROJECT)

@@ -1,0 +1,73 @@
+"""Each released command line works with today's registry as it did with its own."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from registry.models import Review
+from registry.services.accounts import tokens
+from tests import landscape
+from tests.sdk.released.checkouts import COMMITS, TODAY
+
+APPLY = "apply integrations --yes -m Faster"
+
+
+@pytest.fixture
+def run(transactional_db, live_server, approved, ann, sdks, release, tmp_path):
+    """`run(command, exit_code)` returns the output. The folder `integrations` has a record with one change."""
+
+    def run_as(command, exit_code=0, person=ann):
+        variables = {
+            "REGISTRY_URL": live_server.url,
+            "REGISTRY_TOKEN": tokens.issue_personal(name="ci", person=person, by=person)[1],
+            "PYTHONPATH": str(sdks[release] / "python/src"),
+            "NO_PROXY": "*",
+        }
+        arguments = [sys.executable, "-m", "integration_registry", *command.split()]
+        process = subprocess.run(arguments, cwd=tmp_path, env=os.environ | variables, capture_output=True, text=True)
+        assert process.returncode == exit_code, process.stdout + process.stderr
+        return process.stdout
+
+    run_as("pull --records --to integrations")
+    change_timeout(tmp_path, 500, 400)
+    return run_as
+
+
+@pytest.fixture
+def colleagues_draft(run):
+    run("push integrations", person=landscape.create_person("bea", "Bea Brook", group="lead-architects"))
+
+
+def change_timeout(folder, old_ms, new_ms):
+    file = folder / "integrations/orders-to-payments.yaml"
+    file.write_text(file.read_text().replace(f"connect_ms: {old_ms}", f"connect_ms: {new_ms}"))
+
+
+@pytest.mark.parametrize("release", [*COMMITS, TODAY])
+def test_a_change_is_checked_and_submitted_once(run):
+    run("lint integrations")
+    assert "connect_ms: 500 -> 400" in run("diff integrations --fail-on change", 1)
+    assert "1 to change, 0 unchanged, 0 blocked" in run(APPLY)
+    assert "0 to change, 1 unchanged, 0 blocked" in run(APPLY)
+    assert Review.objects.open().get().version == "1.1"
+
+
+@pytest.mark.parametrize("release", ["0.3.0"])
+@pytest.mark.parametrize("timeout_ms", [400, 300], ids=["the same file", "another file"])
+def test_force_submits_a_colleagues_draft_where_there_is_no_take_over(run, colleagues_draft, tmp_path, timeout_ms):
+    change_timeout(tmp_path, 400, timeout_ms)
+    output = run(APPLY, 1)
+    assert "Blocked: Bea Brook saved draft 1.1 from a file" in output and "use --force" in output
+    assert not Review.objects.open().exists()
+    run(f"{APPLY} --force")
+    assert Review.objects.open().get().version == "1.1"
+
+
+@pytest.mark.parametrize("release", ["0.4.0", TODAY])
+def test_only_take_over_submits_a_colleagues_draft(run, colleagues_draft):
+    assert "so it is not submitted" in run(f"{APPLY} --force")
+    assert not Review.objects.open().exists()
+    run(f"{APPLY} --take-over orders-to-payments")
+    assert Review.objects.open().get().version == "1.1"
