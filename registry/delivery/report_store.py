@@ -2,7 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Any, NamedTuple
 
@@ -17,6 +17,7 @@ from .reports import (
     Growth,
     IntegrationReport,
     Report,
+    ShareRequest,
     compute_growth,
     is_late,
     merge_totals,
@@ -170,8 +171,16 @@ class Batch:
             claim = Claim(request, new_demand, new_calls, elapsed_s, obeys_grants=GRANTS in report.features)
             self.claims[*place[:3], contract][report.process] = claim
             shares[contract] = asdict(request)
+        for contract in previous.shares.keys() - reported.shares.keys():
+            self._give_back(report, (*place[:3], contract), previous.shares[contract])
         process = {"instance": instance_id, "started_at": report.started_at.astimezone(UTC)}
         self.rows.append(_build_row(reported, place) | process | {"counters": counters, "shares": shares})
+
+    def _give_back(self, report: Report, key: LimitKey, last_use: Mapping[str, Any]) -> None:
+        """Free the share of a limit that is no longer shared. The process won't name it in its last report."""
+        request = ShareRequest(**last_use)
+        if request.share_ppm is not None:
+            self.claims[key][report.process] = Claim(replace(request, is_last=True), 0, 0, 0)
 
     def _count_in_rollout(self, place: Place, reported: IntegrationReport, growth: Growth) -> None:
         """Add the calls between two reports of the same release to the version that the instance uses."""

@@ -45,7 +45,7 @@ def divide_limits(
         ledger.updated_at = updated_at.timestamp()
         allotments[tuple(key)] = ledger.divide(claims[tuple(key)], now.timestamp(), max_interval_s)
         holders = {name: tuple(vars(holder).values()) for name, holder in ledger.holders.items()}
-        recent = {name: getattr(ledger, name) for name in ("grants", "recent_demand", "recent_calls")}
+        recent = {name: getattr(ledger, name) for name in ("grants", "recent_demand", "recent_calls", "awaited")}
         rows.append({"id": ledger_id, "holders": holders, "hourly_calls": ledger.hourly_calls, "recent": recent})
     cursor.execute(_SAVE, {"now": now, "rows": json.dumps(rows)})
     return allotments

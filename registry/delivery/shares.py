@@ -6,8 +6,9 @@ Times are seconds since 1970.
 
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
+from enum import Enum, auto
 from zoneinfo import ZoneInfo
 
 from .reports import ShareRequest
@@ -27,11 +28,31 @@ REPORTS_PER_SECOND = 50
 """Larger fleets report less often, so that one limit causes at most this many reports."""
 GRACE_AFTER_OUTAGE_S = 90
 """SDKs need up to a minute to report again after an outage, and use their shares meanwhile."""
+GRACE_PER_SILENT_SECOND = 6
+"""After a short outage they are back sooner."""
+QUOTA_RESERVE = 0.02
+"""This part of the remaining quota is only given out in small pieces, so that a new instance always gets some."""
+QUOTA_PIECES = 20
 USUAL_BURST = 15
 """The calls that each instance may send at once while the fleet has room."""
 EVENNESS = 1.3
 """An overloaded fleet may send this much more than its limit for SMOOTHING_S."""
 HOUR_S = 3_600
+
+
+class FleetState(Enum):
+    """Decides what the instances get besides their shares. The first state that applies counts."""
+
+    RECOVERING = auto()
+    """An instance isn't back after an outage, and may be sending at its pace. There are no grants."""
+    MIXED = auto()
+    """An instance has an older SDK, which keeps its pace whatever the others send. There are no grants."""
+    OVERLOADED = auto()
+    """The last minute's demand is above the limit. Grants follow the shares."""
+    BUSY = auto()
+    """Only the demand of the last SMOOTHING_S is above the limit. Instances may ask for more."""
+    CALM = auto()
+    """Instances may ask for more, and send USUAL_BURST calls in a second."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +108,8 @@ class Ledger:
     recent_demand: dict[int, float] = field(default_factory=dict)
     recent_calls: dict[int, float] = field(default_factory=dict)
     """Both by second, for the last minute."""
+    awaited: list[str] = field(default_factory=list)
+    """The holders that haven't reported since an outage."""
 
     def divide(self, claims: Mapping[str, Claim], now: float, max_interval_s: int) -> dict[str, Share]:
         """Update the ledger with the claims of these processes, and return what each may use.
@@ -113,10 +136,27 @@ class Ledger:
     def _expire_holders(self, claims: Mapping[str, Claim], now: float, interval_s: int) -> None:
         """Free the shares of silent instances, unless all were silent because the registry was away."""
         has_returned = any(claim.request.share_ppm is not None for claim in claims.values())
-        if has_returned and now - self.updated_at > 2 * interval_s:
-            for holder in self.holders.values():
-                holder.expires_at = now + GRACE_AFTER_OUTAGE_S
+        silent_s = now - self.updated_at
+        awaited = set(self.awaited)
+        if has_returned and silent_s > 2 * interval_s:
+            grace_s = min(GRACE_AFTER_OUTAGE_S, GRACE_PER_SILENT_SECOND * silent_s)
+            # Only once, or each further pause would keep the share of an instance that has stopped.
+            for process in self.holders.keys() - awaited:
+                self.holders[process].expires_at = now + grace_s
+                awaited.add(process)
         self.holders = {name: holder for name, holder in self.holders.items() if holder.expires_at > now}
+        self.awaited = sorted(awaited.intersection(self.holders).difference(claims))
+
+    def _find_state(self, rate: int | None, now: float) -> FleetState:
+        if self.awaited:
+            return FleetState.RECOVERING
+        if len(self.grants) < len(self.holders):
+            return FleetState.MIXED
+        if rate and sum(self.recent_demand.values()) > rate:
+            return FleetState.OVERLOADED
+        if rate and _sum_latest(self.recent_demand, now) > rate * SMOOTHING_S / 60:
+            return FleetState.BUSY
+        return FleetState.CALM
 
     def _count_use(self, claims: Mapping[str, Claim], now: float, interval_s: int) -> None:
         """Count what the processes have reported. Those that went silent may have used all of their grants."""
@@ -142,31 +182,31 @@ class Ledger:
         targets = compute_targets({name: holder.demand_per_minute for name, holder in self.holders.items()}, rate)
         free_ppm = CEILING_PPM - sum(holder.share_ppm for holder in self.holders.values())
         promised_calls = sum(holder.daily_calls for holder in self.holders.values())
-        # An older SDK keeps its pace whatever the others send, and so does one that isn't back after an outage.
-        is_recovering = any(holder.expires_at > now + 3 * interval_s for holder in self.holders.values())
-        has_grants = len(self.grants) == len(self.holders) and not is_recovering
+        state = self._find_state(rate, now)
         allotments = {}
         # Small shares first, so that those who ask for little aren't left with nothing.
         for process in sorted(claims, key=targets.__getitem__):
             holder, claim, target_ppm = self.holders[process], claims[process], targets[process]
             holder.share_ppm = min(target_ppm, free_ppm)
             free_ppm -= holder.share_ppm
-            quota = claim.request.daily_quota
             remaining_calls, returns_in_s = self._read_quota(claim.request, now)
-            target_calls = math.ceil(remaining_calls * target_ppm / MILLION)
-            holder.daily_calls = max(0, min(target_calls, remaining_calls - promised_calls))
+            holder.daily_calls = _divide_quota(remaining_calls, promised_calls, target_ppm)
             promised_calls += holder.daily_calls
-            grant: tuple[int, bool, int] | tuple[()] = ()
-            if has_grants:
+            share = Share(holder.share_ppm, None, interval_s, None)
+            if holder.share_ppm < target_ppm / 2:
+                share = replace(share, report_within_s=interval_s // MIN_INTERVAL_S)
+            quota_room = math.inf
+            if claim.request.daily_quota:
+                quota_room = remaining_calls
+                share = replace(share, daily_calls=holder.daily_calls)
+            if state not in (FleetState.RECOVERING, FleetState.MIXED):
+                room = min(quota_room, self._find_room(state, rate, now))
                 paced_calls = (rate or 0) * target_ppm / MILLION * interval_s / 60
-                grant = self._grant(process, claim, rate, remaining_calls if quota else math.inf, paced_calls, now)
-            is_spent = quota and remaining_calls <= sum(self.grants.values())
-            is_short = holder.share_ppm < target_ppm / 2
-            report_within_s = interval_s // MIN_INTERVAL_S if is_short else interval_s
-            daily_calls = holder.daily_calls if quota else None
-            allotments[process] = Share(
-                holder.share_ppm, daily_calls, report_within_s, returns_in_s if is_spent else None, *grant
-            )
+                wanted_calls = self._estimate_need(claim, rate, room)
+                share = self._add_grant(share, process, state, room, wanted_calls, paced_calls)
+            if quota_room <= sum(self.grants.values()):
+                share = replace(share, quota_returns_in_s=returns_in_s)
+            allotments[process] = share
         return allotments
 
     def _read_quota(self, request: ShareRequest, now: float) -> tuple[int, int]:
@@ -178,24 +218,40 @@ class Ledger:
             returns_at = _find_day(request.quota_time_zone, now)[1]
         return (request.daily_quota or 0) - sum(used_calls.values()), math.ceil(returns_at - now)
 
-    def _grant(
-        self, process: str, claim: Claim, rate: int | None, quota_room: float, paced_calls: float, now: float
-    ) -> tuple[int, bool, int]:
-        """Grant calls that fit into the minute and the quota. Return `calls`, `has_more` and `calls_per_second`."""
-        minute_limit = rate or math.inf
-        room = min(quota_room, minute_limit - sum(self.recent_calls.values()), 10**12)
-        latest_limit = minute_limit * SMOOTHING_S / 60
-        is_calm = sum(self.recent_demand.values()) <= minute_limit
-        if not is_calm:  # otherwise each minute would be used up in its first seconds
-            room = min(room, EVENNESS * latest_limit - _sum_latest(self.recent_calls, now))
-        free_calls = max(0, int(room) - sum(self.grants.values()))
-        # Half of the room stays here, for instances that start or that ask for more.
+    def _find_room(self, state: FleetState, rate: int | None, now: float) -> float:
+        """Return the calls that still fit into the minute, including those that are granted."""
+        if rate is None:
+            return 10**12
+        room = rate - sum(self.recent_calls.values())
+        if state is FleetState.OVERLOADED:  # otherwise each minute would be used up in its first seconds
+            return min(room, EVENNESS * rate * SMOOTHING_S / 60 - _sum_latest(self.recent_calls, now))
+        return room
+
+    def _estimate_need(self, claim: Claim, rate: int | None, room: float) -> int:
         idle_calls = min(max(USUAL_BURST, (rate or 0) / 30), room / 2 / len(self.holders))
-        wanted_calls = max(int(idle_calls), 3 * claim.new_demand)
-        fair_calls = math.ceil(free_calls / 2) if is_calm else min(free_calls, math.ceil(2 * paced_calls))
-        calls = self.grants[process] = min(wanted_calls, fair_calls)
-        allows_bursts = is_calm and _sum_latest(self.recent_demand, now) <= latest_limit
-        return calls, is_calm and calls < free_calls, USUAL_BURST if allows_bursts else 0
+        return max(int(idle_calls), 3 * claim.new_demand)
+
+    def _add_grant(
+        self, share: Share, process: str, state: FleetState, room: float, wanted_calls: int, paced_calls: float
+    ) -> Share:
+        free_calls = max(0, int(room) - sum(self.grants.values()))
+        if state is FleetState.OVERLOADED:
+            self.grants[process] = min(wanted_calls, free_calls, math.ceil(2 * paced_calls))
+            return replace(share, calls=self.grants[process])
+        # Half of the room stays here, for instances that start or that ask for more.
+        calls = self.grants[process] = min(wanted_calls, math.ceil(free_calls / 2))
+        share = replace(share, calls=calls, has_more=calls < free_calls)
+        if state is FleetState.CALM:
+            return replace(share, calls_per_second=USUAL_BURST)
+        return share
+
+
+def _divide_quota(remaining_calls: int, promised_calls: int, target_ppm: int) -> int:
+    """Return the calls of the daily quota that one instance may send at its pace."""
+    free_calls = remaining_calls - promised_calls
+    unreserved_calls = free_calls - math.ceil(QUOTA_RESERVE * remaining_calls)
+    available_calls = max(unreserved_calls, math.ceil(free_calls / QUOTA_PIECES))
+    return max(0, min(available_calls, math.ceil(remaining_calls * target_ppm / MILLION)))
 
 
 def _sum_latest(counts: Mapping[int, float], now: float) -> float:

@@ -257,9 +257,19 @@ def test_daily_quota_counts_the_calls_of_stopped_and_restarted_instances(report:
         return dict(report(instance, NOW + timedelta(seconds=seconds), integrations={SLUG: reported}, **overrides))
 
     assert ask("one", 0, sent=0)[SLUG]["payments-api"].daily_calls == 930
-    assert ask("two", 1, sent=0)[SLUG]["payments-api"].daily_calls == 70
+    assert ask("two", 1, sent=0)[SLUG]["payments-api"].daily_calls == 50
+    assert ask("job", 1, sent=0)[SLUG]["payments-api"].daily_calls == 1, "from the reserve for new instances"
+    ask("job", 2, sent=0, is_last=True)
     ask("one", 2, sent=500)
     assert ask("one", 3, sent=800, is_last=True) == {}
     ask("two", 4, sent=60, is_last=True)
     assert ask("two", 5, sent=40, started_at=NOW)[SLUG]["payments-api"].daily_calls == 93
     assert ask("three", 26 * 3_600, sent=0)[SLUG]["payments-api"].daily_calls == 930
+
+
+def test_process_gives_its_share_back_when_the_limit_is_no_longer_shared(report: Any) -> None:
+    sharing = {SLUG: IntegrationReport(1, shares={"payments-api": ShareRequest(600, share_ppm=1)})}
+    report("stopped", integrations=sharing)
+    report("stopped", NOW + timedelta(seconds=1))
+    allotments = report("running", NOW + timedelta(minutes=5), integrations=sharing)
+    assert allotments[SLUG]["payments-api"].share_ppm > 900_000
