@@ -38,6 +38,8 @@ class Fleet:
         self.ledger = Ledger()
         self.outage = (0.0, 0.0)
         self.has_old_registry = False
+        self.total_s = 3_600.0
+        self.longest_wait_s = 0.0
         self.sent_at: list[float] = []
         self.rejections: list[Full] = []
         self._events: list[tuple[float, int, Callable[[], object]]] = []
@@ -80,16 +82,25 @@ class Fleet:
         process = self.start()
         self.call(process, calls, gap_s, lambda: self.end(process, is_killed=is_killed))
 
-    def call(self, process: Process, calls: int = 1, gap_s: float = 0.02, then: Callable[[], object] = str) -> None:
+    def call(
+        self,
+        process: Process,
+        calls: int = 1,
+        gap_s: float = 0.02,
+        then: Callable[[], object] = str,
+        waited_s: float = 0.0,
+    ) -> None:
         """Make calls one after another, as `Line` does."""
         if process.has_ended:
             return
-        full = process.limiter.take(self.limits, self.now)
+        full = process.limiter.take(self.limits, self.now, self.total_s, waited_s)
         if process.limiter.share.should_ask(self.now):
             self._report_within(process, GATHER_S)
-        if full and full.limit.action == "wait":
-            self.after(max(full.room_in_s, 5 * POLL_S), lambda: self.call(process, calls, gap_s, then))
+        if full and full.limit.action == "wait" and waited_s + full.room_in_s < self.total_s:
+            wait_s = max(full.room_in_s, 5 * POLL_S)
+            self.after(wait_s, lambda: self.call(process, calls, gap_s, then, waited_s + wait_s))
             return
+        self.longest_wait_s = max(self.longest_wait_s, waited_s)
         if full:
             self.rejections.append(full)
         else:

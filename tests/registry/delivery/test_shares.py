@@ -2,11 +2,15 @@
 
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
+from random import Random
 from zoneinfo import ZoneInfo
 
 import pytest
 from integration_registry.settings import Limit
 
+from registry.delivery.reports import ShareRequest
+from registry.delivery.shares import Claim, Ledger
 from tests.registry.delivery.fleet import Fleet, Process
 
 
@@ -78,7 +82,6 @@ def test_workers_that_start_together_are_not_rejected() -> None:
     assert (len(fleet.sent_at), fleet.rejections) == (240, [])
 
 
-@pytest.mark.long("sweeps")
 @pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     ("limit", "overload"),
@@ -188,3 +191,81 @@ def test_quota_by_calendar_day_starts_again_at_midnight(zone: str, day: str) -> 
     fleet.run_job(5)
     fleet.run(5)
     assert len(fleet.sent_at) == 205
+
+
+def run_bursts(limit: Limit, load: float, workers: int, burst: int, seed: int) -> Fleet:
+    """The calls begin at the same times, whatever the limit's action is."""
+    fleet = Fleet(limit)
+    fleet.total_s = 5
+    processes = [fleet.start() for _ in range(workers)]
+    random = Random(seed)
+    for _ in range(round(load * limit.calls * 120 / limit.seconds / burst)):
+        fleet.after(random.uniform(0, 120), partial(fleet.call, random.choice(processes), burst))
+    fleet.run(220)
+    return fleet
+
+
+@pytest.mark.long("sweeps")
+@pytest.mark.parametrize(
+    "limit", [replace(MINUTE, calls=120), MINUTE, replace(SECOND, calls=5)], ids=["120", "600", "5"]
+)
+@pytest.mark.parametrize("load", [0.25, 0.5, 0.8, 1, 2])
+@pytest.mark.parametrize(("workers", "burst"), [(16, 5), (16, 1), (3, 20)])
+def test_waiting_rejects_no_more_than_rejecting_at_once(limit: Limit, load: float, workers: int, burst: int) -> None:
+    for seed in range(2):
+        waiting = run_bursts(replace(limit, action="wait"), load, workers, burst, seed)
+        assert len(waiting.rejections) <= len(run_bursts(limit, load, workers, burst, seed).rejections)
+        assert max(waiting.count_calls(0, 220)) <= 1.1 * limit.calls * 60 / limit.seconds
+
+
+def test_bursts_that_may_wait_are_sent_at_once_while_the_fleet_has_room() -> None:
+    fleet = run_bursts(replace(MINUTE, calls=120, action="wait"), 0.5, workers=16, burst=5, seed=1)
+    assert fleet.rejections == []
+    assert fleet.longest_wait_s < 1
+
+
+@pytest.mark.parametrize(
+    ("per_minute", "workers", "max_rejected_part"),
+    [(30, 1, 0), (120, 1, 0), (600, 4, 0), (60, 2, 0.01), (120, 3, 0.01)],
+)
+def test_batch_that_waits_is_spread_over_the_minute(per_minute: int, workers: int, max_rejected_part: float) -> None:
+    """Workers that start together on a small limit may use up the last seconds of their first minute."""
+    fleet = Fleet(replace(MINUTE, calls=per_minute, action="wait"))
+    fleet.total_s = 5
+    for _ in range(workers):
+        fleet.call(fleet.start(), 10_000)
+    fleet.run(180)
+    assert fleet.rejected_part <= max_rejected_part
+    assert len(fleet.sent_at) >= 0.8 * 3 * per_minute
+
+
+@pytest.mark.parametrize("limits", [(MINUTE,), (MINUTE, SECOND), ()], ids=["minute", "second", "only a quota"])
+def test_new_processes_beside_older_sdks_make_their_first_calls(limits: tuple[Limit, ...]) -> None:
+    fleet = Fleet(*limits, replace(QUOTA, calls=5_000_000))
+    for worker in start_workers(fleet, 2, 0.5):
+        worker.obeys_grants = False
+    fleet.run(30)
+    for _ in range(12):
+        fleet.call(fleet.start())
+    fleet.run(1)
+    assert fleet.rejections == []
+
+
+@pytest.mark.parametrize("gap_s", [5, 20, 300])
+def test_killed_process_loses_its_share_although_reports_keep_pausing(gap_s: int) -> None:
+    ledger = Ledger()
+    claim = Claim(ShareRequest(600, share_ppm=1), 0, 0, 0, obeys_grants=True)
+    ledger.divide({"killed 1": claim, "alive 1": claim}, 0, 30)
+    shares = [ledger.divide({"alive 1": claim}, gap_s * number, 30)["alive 1"] for number in range(1, 9)]
+    assert shares[0].share_ppm < 500_000, "the registry may have been away"
+    assert shares[-1].share_ppm > 900_000 and shares[-1].calls
+
+
+@pytest.mark.long("sweeps")
+@pytest.mark.parametrize(("per_second", "workers"), [(5, 4), (40, 2), (40, 16), (200, 3)])
+@pytest.mark.parametrize("burst", [1, 5, 50])
+def test_one_second_stays_within_the_bound_that_signers_see(per_second: int, workers: int, burst: int) -> None:
+    fleet = Fleet(replace(SECOND, calls=per_second))
+    start_workers(fleet, workers, 3 * per_second, burst)
+    fleet.run(80)
+    assert max(fleet.count_calls(0, 80, seconds=1)) <= per_second + 15 * workers

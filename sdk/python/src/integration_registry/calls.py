@@ -172,8 +172,8 @@ def converse(
             queued_s += send.started_at - asked_at
             result = _review_excuse(contract, send, outcome, queued_s, clock())
         finally:
-            result = result or judge_cancellation(contract, send, clock())
-            gate.leave(entered, contract, result, clock() - send.started_at)
+            now = clock()
+            gate.leave(entered, contract, result or judge_cancellation(contract, send, now), now - send.started_at)
         # A retry that wasn't sent must not hide that an earlier attempt was.
         last = Failed("timeout", is_excused=True) if last and result == _NOT_SENT else result
         if not was_refreshed and _wants_refresh(contract, traits, last):

@@ -59,12 +59,16 @@ class Limiter:
     def count_calls(self, name: str, now: float) -> int:
         return self._windows[name].count_calls(now) if name in self._windows else 0
 
-    def take(self, limits: Iterable[Limit], now: float, total_s: float = math.inf) -> Full | None:
+    def take(
+        self, limits: Iterable[Limit], now: float, total_s: float = math.inf, waited_s: float = 0.0
+    ) -> Full | None:
         """Count a call under every limit. If a limit is reached, return that limit and count nothing."""
         limits = tuple(limits)
         is_shared = bool(limits) and limits[0].is_shared
-        if is_shared and (full := self.share.check(limits, self.count_calls("burst_per_second", now), now, total_s)):
-            return full
+        if is_shared:
+            calls_in_second = self.count_calls("burst_per_second", now)
+            if full := self.share.check(limits, calls_in_second, now, total_s, waited_s):
+                return full
         for limit in limits:
             if limit.name not in self._windows:
                 self._windows[limit.name] = Window(limit.seconds)

@@ -72,7 +72,8 @@ class Line:
         if contract.max_concurrent_calls and self._open_attempts >= contract.max_concurrent_calls:
             self._breaker.record(permit, None, contract.breaker, now)
             return LimitReached(self.name, "max_concurrent_calls", "reject_immediately", 0.0)
-        full = self._limiter.take(contract.limits, now, contract.timeouts.total_ms / 1_000)
+        total_s = contract.timeouts.total_ms / 1_000
+        full = self._limiter.take(contract.limits, now, total_s, total_s - ticket.seconds_left)
         if full is None:
             if is_first and contract.retry_budget:
                 self._retry_account.count_call(now)
