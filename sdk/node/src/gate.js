@@ -101,7 +101,7 @@ class Gate {
     if (this.#openAttempts >= (this.#contract?.maxConcurrentCalls ?? Infinity)) {
       return new LimitReachedError(this.name, "max_concurrent_calls", 0);
     }
-    const shortage = this.#checkShare(now) ?? this.#checkWindows(now);
+    const shortage = this.#checkShare(now, deadline) ?? this.#checkWindows(now);
     if (!shortage) return undefined;
     const { limit, waitMs, isAsking } = shortage;
     this.awaitedLimit = limit.name;
@@ -109,11 +109,12 @@ class Gate {
     return canWait ? waitMs : new LimitReachedError(this.name, limit.name, waitMs);
   }
 
-  /** @param {number} now */
-  #checkShare(now) {
+  /** @param {number} now @param {number} deadline */
+  #checkShare(now, deadline) {
     if (!this.#contract || !this.hasSharedLimits) return undefined;
     const callsInSecond = this.#limits.find(({ seconds }) => seconds === 1)?.window.total(now, 1) ?? 0;
-    const shortage = this.share.check(this.#limits, callsInSecond, now, this.#contract.timeouts.totalMs);
+    const { totalMs } = this.#contract.timeouts;
+    const shortage = this.share.check(this.#limits, callsInSecond, now, totalMs, totalMs - (deadline - now));
     if (this.share.shouldAsk(now)) this.#onChange();
     return shortage;
   }

@@ -132,3 +132,31 @@ def limits_that_are_not_shared_are_not_reported(bench: Bench) -> None:
     bench.call()
     bench.harness.query("stop")
     assert "shares" not in bench.get_last_report()
+
+
+@case("shares", "grants")
+def a_burst_that_may_wait_uses_its_grant_at_once(bench: Bench) -> None:
+    _start(bench, _grant(30, has_more=True), requests_per_minute=120, requests_per_minute_action="wait")
+    assert [bench.call().get("status") for _ in range(8)] == [200] * 8
+    assert bench.provider.seen[-1].at - bench.provider.seen[0].at < 3 * LATE_S
+
+
+@case("shares", "grants")
+def a_call_with_a_grant_is_slowed_by_the_pace_but_not_rejected(bench: Bench) -> None:
+    _start(bench, _grant(30), requests_per_minute=120, requests_per_minute_action="wait")
+    assert [bench.call().get("status") for _ in range(3)] == [200] * 3
+    assert bench.provider.seen[2].at - bench.provider.seen[1].at > 1
+    bench.harness.query("stop")
+    assert _get_reported(bench)["demand"] == 3
+
+
+@case("shares", "shared-limits")
+def a_new_process_starts_although_others_hold_all_shares(bench: Bench) -> None:
+    _start(bench, {"share_ppm": 0, "daily_calls": 0}, requests_per_minute=3_000, daily_quota=5_000_000)
+    assert [bench.call().get("error") for _ in range(8)] == [None] * 7 + ["limit_reached"]
+
+
+@case("shares", "shared-limits")
+def a_spent_quota_stops_a_new_process_also_without_grants(bench: Bench) -> None:
+    _start(bench, {"share_ppm": 0, "daily_calls": 0, "quota_returns_in_s": 3_600}, daily_quota=1_000)
+    assert bench.call().get("error") == "limit_reached"

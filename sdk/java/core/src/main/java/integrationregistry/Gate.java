@@ -72,7 +72,7 @@ final class Gate {
       throw new LimitReachedException(contract, "max_concurrent_calls", Duration.ZERO);
     }
     long now = System.nanoTime();
-    Share.Shortage shortage = findShortage(now);
+    Share.Shortage shortage = findShortage(now, deadline);
     if (shortage == null) {
       countAttempt(isRetry, now);
     }
@@ -87,8 +87,7 @@ final class Gate {
     }
     breaker.cancel(permit);
     long wait = shortage.waitNanos();
-    boolean mayWait = shortage.isAsking() || shortage.limit().action() == Contract.LimitAction.WAIT;
-    if (mayWait && wait < deadline - now) {
+    if (shortage.letsCallWait() && wait < deadline - now) {
       awaitedLimit = shortage.limit().name();
       return new Admission(null, wait);
     }
@@ -105,10 +104,8 @@ final class Gate {
   }
 
   /** Returns what prevents an attempt now, or null. */
-  private Share.Shortage findShortage(long now) {
-    SlidingWindow second = windows.get(Duration.ofSeconds(1));
-    long callsInSecond = second == null ? 0 : second.count(now);
-    Share.Shortage shortage = hasSharedLimits() ? share.check(limits, callsInSecond, totalTimeout) : null;
+  private Share.Shortage findShortage(long now, long deadline) {
+    Share.Shortage shortage = checkShare(now, deadline);
     if (shortage != null) {
       return shortage;
     }
@@ -120,6 +117,16 @@ final class Gate {
       }
     }
     return null;
+  }
+
+  private Share.Shortage checkShare(long now, long deadline) {
+    if (!hasSharedLimits()) {
+      return null;
+    }
+    SlidingWindow second = windows.get(Duration.ofSeconds(1));
+    long callsInSecond = second == null ? 0 : second.count(now);
+    double totalS = totalTimeout.toMillis() / 1e3;
+    return share.check(limits, callsInSecond, totalS, totalS - (deadline - now) / 1e9);
   }
 
   private void countAttempt(boolean isRetry, long now) {
