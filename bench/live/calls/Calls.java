@@ -1,14 +1,17 @@
 import integrationregistry.OfflineRegistry;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.retry.Retry;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.Arrays;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
 
-/** Prints the microseconds of a plain call and of a wrapped one, for each round. */
+/** Prints the microseconds of a call in each round: plain, with Resilience4j, and with the SDK. */
 public class Calls {
   public static void main(String[] arguments) throws Exception {
     String path = arguments[2];
@@ -17,18 +20,26 @@ public class Calls {
     var plain = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     var integration = new OfflineRegistry().change("orders", arguments[0]).integration("orders");
     var wrapped = integration.http("api").withClient(plain);
+    Callable<String> timedCall = () -> post(plain, HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(5)));
+    var guardedCall = CircuitBreaker.decorateCallable(CircuitBreaker.ofDefaults("api"), timedCall);
+    var usualCall = Retry.decorateCallable(Retry.ofDefaults("api"), guardedCall);
     for (int round = 0; round < Integer.parseInt(arguments[3]); round++) {
-      System.out.println("HttpClient " + measureMicroseconds(plain, () -> HttpRequest.newBuilder(URI.create(url)), calls)
-          + " " + measureMicroseconds(wrapped, () -> wrapped.request(path), calls));
+      double plainUs = measureMicroseconds(() -> post(plain, HttpRequest.newBuilder(URI.create(url))), calls);
+      double usualUs = measureMicroseconds(usualCall, calls);
+      double sdkUs = measureMicroseconds(() -> post(wrapped, wrapped.request(path)), calls);
+      System.out.println("HttpClient " + plainUs + " " + usualUs + " " + sdkUs);
     }
   }
 
-  static double measureMicroseconds(HttpClient client, Supplier<HttpRequest.Builder> target, int calls)
-      throws Exception {
+  static String post(HttpClient client, HttpRequest.Builder target) throws Exception {
+    var request = target.header("Content-Type", "application/json").POST(BodyPublishers.ofString("{}")).build();
+    return client.send(request, BodyHandlers.ofString()).body();
+  }
+
+  static double measureMicroseconds(Callable<String> send, int calls) throws Exception {
     long before = readProcessorNanos();
     for (int call = 0; call < calls; call++) {
-      var request = target.get().header("Content-Type", "application/json").POST(BodyPublishers.ofString("{}")).build();
-      if (!client.send(request, BodyHandlers.ofString()).body().equals("{}")) {
+      if (!send.call().equals("{}")) {
         throw new IllegalStateException("unexpected response");
       }
     }

@@ -1,4 +1,4 @@
-"""python -m bench.live.calls: the processor time of a call through each SDK, beside the library that it wraps."""
+"""python -m bench.live.calls: the processor time of a call through each SDK, beside the usual libraries."""
 
 import argparse
 import json
@@ -18,7 +18,7 @@ from server.places import PROJECT
 
 HERE = Path(__file__).parent
 LANGUAGES = {"java": "Java", "node": "Node.js", "python": "Python"}
-GOAL = 1.25
+USUAL_LIBRARIES = {"java": "Resilience4j", "node": "cockatiel", "python": "tenacity, pybreaker"}
 CONTRACT = {
     "idempotency_header": "Idempotency-Key",
     "retry": {"max_retries": 2, "retry_on_statuses": [500, 502, 503]},
@@ -56,16 +56,16 @@ def build_command(language: str) -> list[str]:
     return ["node", str(HERE / "calls.mjs")] if language == "node" else [sys.executable, str(HERE / "calls.py")]
 
 
-def measure(language: str, rounds: int, endpoint: str) -> dict[str, list[tuple[float, float]]]:
-    """Return the microseconds of a plain call and of a wrapped one, for each library and round."""
+def measure(language: str, rounds: int, endpoint: str) -> dict[str, list[tuple[float, ...]]]:
+    """Return the microseconds of a call, by client and round: plain, with the usual library, and with the SDK."""
     settings = json.dumps({"contracts": {"api": CONTRACT | {"endpoint": endpoint}}})
     arguments = [settings, endpoint, reads.ADDRESS, str(2 * rounds)]
     environment = os.environ | {"PYTHONPATH": str(PROJECT / "sdk" / "python" / "src")}
     output = subprocess.check_output([*build_command(language), *arguments], env=environment, text=True)
-    times: dict[str, list[tuple[float, float]]] = {}
+    times: dict[str, list[tuple[float, ...]]] = {}
     for line in output.splitlines():
-        library, plain, wrapped = line.rsplit(maxsplit=2)
-        times.setdefault(library, []).append((float(plain), float(wrapped)))
+        library, *microseconds = line.rsplit(maxsplit=3)
+        times.setdefault(library, []).append(tuple(map(float, microseconds)))
     return {library: all_rounds[rounds:] for library, all_rounds in times.items()}
 
 
@@ -75,17 +75,25 @@ def report(languages: list[str], rounds: int, endpoint: str) -> Iterator[str]:
     yield "The client's processor time per POST over loopback to nginx, or per call to a gRPC server. With the SDK,"
     yield "a call has retries, a circuit breaker, two rate limits, timeouts, an idempotency key and two tracing"
     yield f"headers; the plain library has its defaults. They take turns; medians of {rounds} rounds."
-    yield f"The goal is {GOAL} times."
+    yield "The usual library adds only retries, a breaker and a timeout. The goal is to cost no more than that."
+    yield "Both are given as a multiple of the plain call, with the middle half of the rounds in brackets."
     yield "No OpenTelemetry is set up. The figures are net: the SDK saves httpx work on plain paths and on responses"
     yield "without cookies, and reads a body with fewer copies than fetch does."
     yield f"Java's time excludes the compiler and garbage collector. The load was {os.getloadavg()[0]:.1f}.\n"
-    yield "| client | plain | with the SDK | times |"
-    yield "|---|---|---|---|"
+    yield "| client | plain | usual library | with it | with the SDK |"
+    yield "|---|---|---|---|---|"
     for language in languages:
         for library, times in measure(language, rounds, endpoint).items():
-            plain_us = statistics.median(plain for plain, _ in times)
-            ratio = statistics.median(wrapped / plain for plain, wrapped in times)
-            yield f"| {LANGUAGES[language]}, {library} | {plain_us:.0f} µs | {plain_us * ratio:.0f} µs | {ratio:.2f} |"
+            plain_us = statistics.median(plain for plain, _, _ in times)
+            usual_ratios = format_ratios([usual / plain for plain, usual, _ in times])
+            sdk_ratios = format_ratios([sdk / plain for plain, _, sdk in times])
+            client = f"{LANGUAGES[language]}, {library}"
+            yield f"| {client} | {plain_us:.0f} µs | {USUAL_LIBRARIES[language]} | {usual_ratios} | {sdk_ratios} |"
+
+
+def format_ratios(ratios: list[float]) -> str:
+    low, median, high = statistics.quantiles(ratios)
+    return f"{median:.2f} ({low:.2f} to {high:.2f})"
 
 
 if __name__ == "__main__":

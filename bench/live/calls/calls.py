@@ -1,4 +1,4 @@
-"""Prints the microseconds of a plain call and of a wrapped one, for each library and round."""
+"""Prints the microseconds of a call, by client and round: plain, with the usual library, and with the SDK."""
 
 import asyncio
 import inspect
@@ -14,11 +14,14 @@ from typing import Any
 import aiohttp
 import grpc
 import httpx
+import pybreaker
 import requests
+import tenacity
 from integration_registry import Integration, OfflineRegistry, for_aiohttp, for_grpc
 from integration_registry.for_requests import LiveSession
 
 CALLS = 100
+ASYNC_LIBRARIES = ("httpx, async", "aiohttp", "grpc.aio")
 HEADERS = {"Content-Type": "application/json"}
 METHOD = "/bench.Orders/Create"
 GRPC_SERVER = """
@@ -44,9 +47,26 @@ async def measure_microseconds(send: Callable[[], Any]) -> float:
     return (time.process_time() - before) * 1e6 / CALLS
 
 
-async def post_with_aiohttp(session: aiohttp.ClientSession, path: str) -> None:
-    async with session.post(path, data=b"{}", headers=HEADERS) as response:
+async def post_with_aiohttp(session: aiohttp.ClientSession, path: str, **options: Any) -> None:
+    async with session.post(path, data=b"{}", headers=HEADERS, **options) as response:
         await response.read()
+
+
+def add_usual_libraries(library: str, send: Callable[..., Any]) -> Callable[[], Any]:
+    retry = tenacity.retry(stop=tenacity.stop_after_attempt(3), wait=tenacity.wait_fixed(0.2))
+    breaker = pybreaker.CircuitBreaker(fail_max=5)
+    timeout = aiohttp.ClientTimeout(total=5) if library == "aiohttp" else 5
+
+    def call() -> Any:
+        return breaker.call(send, timeout=timeout)
+
+    async def call_async() -> Any:
+        with breaker.calling():
+            return await send(timeout=timeout)
+
+    if library in ASYNC_LIBRARIES:
+        return retry(call_async)
+    return retry(call)
 
 
 async def open_libraries(
@@ -85,8 +105,9 @@ async def main(settings: str, endpoint: str, path: str, rounds: str) -> None:
         assert server.stdout is not None
         libraries = await open_libraries(stack, integration, endpoint, path, server.stdout.readline().strip())
         for library, (plain, wrapped) in libraries.items():
+            ways = (plain, add_usual_libraries(library, plain), wrapped)
             for _ in range(int(rounds)):
-                print(library, await measure_microseconds(plain), await measure_microseconds(wrapped))
+                print(library, *[await measure_microseconds(send) for send in ways])
 
 
 if __name__ == "__main__":

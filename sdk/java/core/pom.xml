@@ -15,6 +15,13 @@
       <version>2.4.0</version>
     </dependency>
     <dependency>
+      <!-- The benchmark of calls compares the SDK with it. -->
+      <groupId>io.github.resilience4j</groupId>
+      <artifactId>resilience4j-retry</artifactId>
+      <version>2.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
