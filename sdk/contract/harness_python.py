@@ -133,6 +133,8 @@ class Harness:
             return {"error": "circuit_open", "message": str(error)}
         except LimitReached as error:
             return {"error": "limit_reached", "message": str(error)}
+        except NoSettings as error:
+            return {"error": "no_settings", "message": str(error)}
         except TimeoutError:
             return {"error": "cancelled"}
         except httpx.TooManyRedirects:
@@ -141,8 +143,6 @@ class Harness:
             return {"error": "timeout"}
         except httpx.TransportError:
             return {"error": "network"}
-        except NoSettings as error:
-            return {"error": "no_settings", "message": str(error)}
         return {"status": response.status_code, "body": response.text}
 
     def call_together(self, command: dict[str, Any]) -> dict[str, Any]:
