@@ -94,7 +94,8 @@ class Sources:
         for alert in alerts.alias(is_minor=is_minor).order_by("is_minor", "started_at")[:MAX_ALERTS]:
             about = "calls" if alert.name in FAILING_CALL_ALERTS else alert.name
             distinct.setdefault((alert.integration_id, alert.environment_id, about), alert)
-        return self._cut(rows.describe_alerts(distinct.values()))
+        listed = list(distinct.values())
+        return self._cut(rows.describe_alerts(listed, outages.find_outlived_alerts(listed)))
 
     def list_failing(self) -> list[outages.Caller]:
         return [caller for caller in self.callers if caller.reading.is_failing]

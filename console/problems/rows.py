@@ -1,7 +1,7 @@
 """Turns each kind of problem into rows."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from typing import Any
 
 from django.urls import reverse
@@ -64,13 +64,13 @@ def describe_doubts(callers: Iterable[Caller]) -> Iterator[ActionRow]:
         )
 
 
-def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
+def describe_alerts(alerts: Iterable[Alert], outlived: Container[Alert] = ()) -> Iterator[ActionRow]:
     for alert in alerts:
         environment = alert.environment
         is_urgent = alert.severity in URGENT_SEVERITIES and (environment is None or environment.is_production)
         query = {"environment": environment.slug} if environment else None
         yield ActionRow(
-            NOW if is_urgent else DUE,
+            NOW if is_urgent and alert not in outlived else DUE,
             alert.started_at,
             "began",
             "bell",

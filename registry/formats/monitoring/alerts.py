@@ -36,9 +36,11 @@ SLOW_BURN_DELAYS_S = {"6h": 300, "3d": 900}
 RECENT_FAILURES = "contract:failed_calls:increase5m"
 MIN_FAILURES = 5
 MIN_TIMED_CALLS = 20
+ERROR_ALERTS = (SIGNALS["error_rate"].alert, *(f"IntegrationErrorBudget{window}" for _, window, _, _ in BURN_RATES))
 FAILING_CALL_ALERTS = (
-    *(SIGNALS[name].alert for name in ("error_rate", "latency_p99_ms", "circuit_open")),
-    *(f"IntegrationErrorBudget{window}" for _, window, _, _ in BURN_RATES),
+    *ERROR_ALERTS,
+    SIGNALS["latency_p99_ms"].alert,
+    SIGNALS["circuit_open"].alert,
     SYNTHETIC_CHECK.alert,
 )
 ALL_ALERTS = (*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM)))

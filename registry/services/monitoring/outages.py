@@ -10,7 +10,9 @@ from typing import Any
 from django.db.models import Q
 from django.utils import timezone
 
+from registry.formats.monitoring.alerts import ERROR_ALERTS
 from registry.models import (
+    Alert,
     Environment,
     IndexedContract,
     IndexedParty,
@@ -137,6 +139,22 @@ def list_troubled_callers() -> list[Caller]:
         readings = Health.parse(vars(integration)["health"]).readings
         troubled += [(integration, reading) for reading in readings if reading.is_failing or not reading.is_known]
     return load_callers(troubled)
+
+
+def find_outlived_alerts(alerts: Iterable[Alert]) -> list[Alert]:
+    """Return the alerts about errors whose calls all succeed now. Alertmanager takes minutes to end an alert."""
+    of_errors = [alert for alert in alerts if alert.name in ERROR_ALERTS]
+    integrations = Integration.objects.filter(pk__in={alert.integration_id for alert in of_errors})
+    health_by_id = dict(integrations.values_list("pk", select_health(ALL_ENVIRONMENTS)["health"]))
+    outlived = []
+    for alert in of_errors:
+        readings = Health.parse(health_by_id[alert.integration_id]).readings
+        total = Health(
+            [reading for reading in readings if alert.environment_id in (None, reading.environment_id)]
+        ).total
+        if total and total.calls and not total.failed and not total.doubt:
+            outlived.append(alert)
+    return outlived
 
 
 def load_callers(readings: list[tuple[Integration, Reading]]) -> list[Caller]:

@@ -217,3 +217,10 @@ def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, onca
     assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(browse(oncall).get("/problems/"))
     of_staging = text(browse(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
     assert "Also in Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging
+
+
+def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):
+    create_alert(approved, "IntegrationErrorBudget1h", hours=0)
+    assert len(browse(oncall).get("/problems/").context["urgent_rows"]) == 1
+    report_minutes((100, 0, "closed"))
+    assert [row.is_outage for row in list_rows(oncall)] == [False]
