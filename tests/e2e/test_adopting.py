@@ -56,11 +56,13 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
     assert list_layout_problems(other_page, live_server.url + check_url, "observed-calls") == {}
     use("checkbox", "Select all")
     use("field", "Team of the consumers", "Shop")
+    use("field", "Alerts go to", "#shop")
     use("combobox", "Criticality", "low")
     use("combobox", "Protocol", "grpc")
     page.set_default_timeout(120_000)
     use("button", "Make drafts and submit them")
     expect(page.get_by_text("21 of 21 in review")).to_be_visible()
+    expect(page.get_by_text("Any alert to #shop")).to_have_count(21)
     assert len(inputs) <= 30, inputs
     assert list(Integration.objects.values_list("current__state", flat=True)) == ["in_review"] * 21
     assert list_layout_problems(other_page, page.url, "signing-adopted") == {}
