@@ -186,14 +186,14 @@ def test_hang_on_springs_transport_counts_if_the_provider_had_its_time(
 @pytest.mark.parametrize(
     ("client", "wrapper"),
     [
-        ("RestClients", "ResourceAccessException"),
+        ("RestClients", "NoSettingsException"),
         ("RestClient", "ResourceAccessException"),
         ("RestTemplate", "ResourceAccessException"),
         ("WebClient", "WebClientRequestException"),
-        ("Feign", "RetryableException"),
+        ("Feign", "NoSettingsException"),
     ],
 )
-def test_missing_settings_arrive_as_the_clients_own_error(service: Service, client: str, wrapper: str) -> None:
+def test_only_interceptor_and_filter_wrap_missing_settings(service: Service, client: str, wrapper: str) -> None:
     causes = [cause.partition(":")[0] for cause in service.run(f"without-settings {client}").split(" < ")]
     assert causes[0].endswith(wrapper)
     assert causes[-1] == "integrationregistry.NoSettingsException"

@@ -71,14 +71,6 @@ public final class LiveFeignClient implements Client {
       throw new IllegalStateException(
           "the call failed, and Feign's Retryer would repeat it beyond the live settings; use Retryer.NEVER_RETRY");
     }
-    try {
-      return send(request, options);
-    } catch (NoSettingsException e) {
-      throw new IOException(e.getMessage(), e);
-    }
-  }
-
-  private Response send(Request request, Request.Options options) throws IOException {
     HttpRequest.Builder outgoing = HttpRequest.newBuilder(resolve(request.url()))
         .method(request.httpMethod().name(), BodyPublishers.ofByteArray(encodeBody(request)));
     request.headers().forEach((name, values) -> {

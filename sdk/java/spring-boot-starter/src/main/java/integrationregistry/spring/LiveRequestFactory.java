@@ -1,7 +1,6 @@
 package integrationregistry.spring;
 
 import integrationregistry.LiveHttpClient;
-import integrationregistry.NoSettingsException;
 import integrationregistry.Redirects;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -66,8 +65,6 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
         var response = client.send(request, BodyHandlers.ofByteArray());
         var responseBody = new ByteArrayInputStream(response.body());
         return new BufferedResponse(response.statusCode(), Requests.copyHeaders(response), responseBody);
-      } catch (NoSettingsException e) {
-        throw new IOException(e.getMessage(), e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the request was interrupted");
