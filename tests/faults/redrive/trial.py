@@ -12,7 +12,7 @@ from typing import Any
 
 import psycopg
 from django.db import InterfaceError, OperationalError, connection, connections
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
 
 from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs
@@ -25,7 +25,7 @@ from tests.faults.redrive.work import TABLES, consume, work
 from tests.faults.redrive.world import PER_KEY, TWINS, World
 
 State = DeadLetter.State
-ARRIVED = {State.PUBLISHED, State.RESOLVED, State.PRESUMED_RESOLVED}
+HAS_ARRIVED = Q(state__in=(State.PUBLISHED, State.RESOLVED, State.PRESUMED_RESOLVED)) | Q(is_result_unknown=True)
 IN_FLIGHT = {State.OPEN, State.QUEUED, State.PUBLISHING}
 WORKERS = 3
 TOO_LONG_S = 1_800
@@ -267,7 +267,7 @@ class Trial:
         """Resolve uncertain messages as a user would, by checking whether they arrived. Used when nothing else makes
         progress.
         """
-        uncertain = list(self.letters.filter(state=State.UNCERTAIN).select_related("source"))
+        uncertain = list(self.letters.filter(~HAS_ARRIVED, state=State.UNCERTAIN).select_related("source"))
         if not uncertain or not self.compare():
             return
         arrived, ops = self.list_wire_ids(), Person.objects.get(username="ops")
@@ -281,7 +281,7 @@ class Trial:
     def is_over(self) -> bool:
         """Return whether every message is resolved and the consumer has processed its whole topic."""
         self.measure_progress()
-        under_way = self.letters.filter(state__in={*IN_FLIGHT, State.UNCERTAIN}).exists()
+        under_way = self.letters.filter(~HAS_ARRIVED, state__in={*IN_FLIGHT, State.UNCERTAIN}).exists()
         is_collected = self.harvested() == self.total
         return is_collected and not under_way and self.is_drained()
 
@@ -338,7 +338,7 @@ class Trial:
         """Collect the messages that are marked as sent but didn't arrive. There must be none. Return False if the check
         was impossible.
         """
-        states_by_id = dict(self.letters.filter(state__in=ARRIVED).values_list("wire_id", "state"))
+        states_by_id = dict(self.letters.filter(HAS_ARRIVED).values_list("wire_id", "state"))
         if not self.is_drained():
             return False
         arrived = self.list_wire_ids()

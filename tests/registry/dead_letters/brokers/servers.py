@@ -188,6 +188,8 @@ def run_managed_rabbitmq(home: Path) -> Iterator[tuple[str, str]]:
     """Run a RabbitMQ with its management API, and yield the URLs of both."""
     port = find_free_port()
     settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n"
+    # The default reads /proc, which a chroot doesn't have.
+    settings += "vm_memory_calculation_strategy = allocated\n"
     server = RabbitMQ(home / "rabbitmq", extra_settings=settings)
     server.home.mkdir()
     (server.home / "plugins").write_text("[rabbitmq_management].")
