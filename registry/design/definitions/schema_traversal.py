@@ -67,6 +67,11 @@ class Definitions:
             for key in ("$anchor", "$dynamicAnchor")
             if isinstance(subschema.get(key), str)
         }
+        # Up to draft 7, an anchor is written as an ID.
+        for subschema in iter_subschemas(schema):
+            identifier = subschema.get("$id", subschema.get("id"))
+            if isinstance(identifier, str) and identifier.startswith("#"):
+                self._anchors.setdefault(identifier[1:], subschema)
 
     def find_target(self, reference: str) -> Any:
         """Return the target of `#/$defs/Money` or `#money`, or None if there is none."""

@@ -204,6 +204,18 @@ def compare(schema_text: str, example_text: str, part: str = "") -> Comparison:
     return budget.comparisons[key]
 
 
+@contextmanager
+def limit_steps(steps: int) -> Iterator[tuple[list[int], list[str]]]:
+    """Limit BOUNDED_KEYWORDS. Yield a list with the number of remaining steps, and the patterns that were left out."""
+    remaining, skipped_patterns = [steps], list[str]()
+    token, patterns_token = _remaining_steps.set(remaining), _skipped_patterns.set(skipped_patterns)
+    try:
+        yield remaining, skipped_patterns
+    finally:
+        _remaining_steps.reset(token)
+        _skipped_patterns.reset(patterns_token)
+
+
 def validate_value(
     schema_text: str,
     value: Any,
@@ -218,21 +230,14 @@ def validate_value(
     if is_too_large(schema_text) or _measure_depth(value) > MAX_DEPTH:
         return Comparison(is_unchecked=True), 0
     schema = read(schema_text).value
-    remaining = [steps]
-    skipped_patterns: list[str] = []
-    token = _remaining_steps.set(remaining)
-    patterns_token = _skipped_patterns.set(skipped_patterns)
     try:
-        errors = list(
-            itertools.islice(_BoundedValidator(schema, registry=SPECIFICATIONS).iter_errors(value), MAX_ERRORS)
-        )
+        with limit_steps(steps) as (remaining, skipped_patterns):
+            validator = _BoundedValidator(schema, registry=SPECIFICATIONS)
+            errors = list(itertools.islice(validator.iter_errors(value), MAX_ERRORS))
     except (TooManySteps, RecursionError):
         return Comparison(is_unchecked=True), steps
     except Unresolvable:
         return Comparison(), steps - remaining[0]  # the schema itself is invalid, which is reported separately
-    finally:
-        _remaining_steps.reset(token)
-        _skipped_patterns.reset(patterns_token)
     errors.sort(key=lambda error: list(map(str, error.path)))
     messages = tuple(dict.fromkeys((format_error or _describe_error)(error) for error in errors))
     comparison = Comparison(
@@ -352,7 +357,7 @@ _CUSTOM_KEYWORDS = {
     "additionalProperties": _check_additional_properties,
     "uniqueItems": _check_unique_items,
 }
-_KEYWORDS = {
+BOUNDED_KEYWORDS = {
     name: _count_steps(keyword) for name, keyword in {**Draft202012Validator.VALIDATORS, **_CUSTOM_KEYWORDS}.items()
 }
-_BoundedValidator = extend(Draft202012Validator, _KEYWORDS)  # type: ignore[no-untyped-call]
+_BoundedValidator = extend(Draft202012Validator, BOUNDED_KEYWORDS)  # type: ignore[no-untyped-call]
