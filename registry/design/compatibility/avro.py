@@ -1,6 +1,7 @@
 """Compares two Avro schemas. Apache's checker decides; this module says where and why, and adds changes of meaning."""
 
 import json
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
@@ -10,6 +11,7 @@ from avro.compatibility import ReaderWriterCompatibilityChecker, SchemaCompatibi
 from avro.errors import AvroException
 from avro.name import Names
 
+from .accounting import declarations
 from .effects import BACKWARD, EVENT, FORWARD, Direction, Effect, format_list
 from .rest import compare_rest, judge_as
 
@@ -25,7 +27,8 @@ def compare_avro(old: Any, new: Any, subject: str) -> list[Effect]:
     if json.dumps(old) == json.dumps(new):
         return []
     try:
-        return list(_AvroComparer(subject).compare(_parse(old), _parse(new)))
+        effects = list(_AvroComparer(subject).compare(_parse(old), _parse(new)))
+        return effects + declarations.list_unjudged(declarations.read_avro(old), declarations.read_avro(new), effects)
     except (AvroException, RecursionError, TypeError, AttributeError, ValueError) as error:
         reason = f"One version is not valid Avro: {str(error)[:200].rstrip('.')}"
         return [Effect("not_compared", subject, "the schema changed", reason)]
@@ -116,6 +119,9 @@ class _AvroComparer:
         if old.namespace != new.namespace and old.fullname not in (new.props.get("aliases") or ()):
             reason = "Consumers that find their class or schema by its full name fail"
             yield Effect("breaking", old.name, f"the namespace is now {new.namespace or 'empty'}", reason)
+        yield from _compare_aliases(old, new, old.name, "the type")
+        if old.props.get("default") != new.props.get("default"):
+            yield Effect("harmless", old.name, "unknown values get another default")
         yield from self._compare_named(old, new)
 
     def _compare_named(self, old: Any, new: Any) -> Iterator[Effect]:
@@ -140,11 +146,18 @@ class _AvroComparer:
                 continue
             if before.name != field.name:
                 yield _judge_presence(old.name, before, f"is now called {field.name}", FORWARD)
+            yield from _compare_aliases(before, field, old.name, field.name)
             if before.has_default != field.has_default or before.default != field.default:
                 yield Effect("harmless", old.name, f"{field.name} has another default")
             yield from compare_rest((before.props, field.props), old.name, field.name, judged=_JUDGED)
             yield from self._compare_types(before.type, field.type, old.name, field.name)
         yield from (_judge_presence(old.name, field, "was removed", FORWARD) for field in remaining.values())
+
+
+def _compare_aliases(old: Any, new: Any, subject: str, label: str) -> Iterator[Effect]:
+    before, after = ({alias.rpartition(".")[2] for alias in part.props.get("aliases") or ()} for part in (old, new))
+    if before != after and old.name == new.name:
+        yield Effect("harmless", subject, f"{label} has other aliases")
 
 
 def _breaking(subject: str, what: str, direction: Direction) -> Effect:
@@ -159,7 +172,11 @@ def _judge_presence(subject: str, field: Any, change: str, direction: Direction)
 
 def _index_branches(schema: Any) -> dict[str, Any]:
     branches = schema.schemas if schema.type == "union" else [schema]
-    return {branch.name if isinstance(branch, avro.NamedSchema) else branch.type: branch for branch in branches}
+    names = [branch.name if isinstance(branch, avro.NamedSchema) else branch.type for branch in branches]
+    counts = Counter(names)
+    return {
+        name if counts[name] == 1 else branch.fullname: branch for name, branch in zip(names, branches, strict=True)
+    }
 
 
 def _find_only_branch(branches: dict[str, Any]) -> Any:

@@ -25,6 +25,7 @@ _WIDER_FORMATS = {
 _HINTS = {"password", "int64", "double"}
 """Formats that say nothing more than their type."""
 _TEXT_FORMS = {"pattern": "pattern", "contentEncoding": "encoding", "contentMediaType": "media type"}
+_DEPENDENCIES = ("dependentRequired", "dependencies")
 _ARTICLES = {"integer": "an integer", "array": "an array", "object": "an object", "null": "null"}
 JUDGED = (
     judge_as(object, "type const default")
@@ -50,6 +51,10 @@ class Difference(NamedTuple):
     """Why the effect is unknown."""
     reason: str = ""
     """Who can fail, if the direction doesn't say it."""
+    keywords: tuple[str, ...] = ()
+    """The keywords that changed."""
+    alternative: Shape | None = None
+    """The alternative that only one version has."""
 
     def breaks(self, direction: Direction) -> bool:
         return self.narrows if direction.is_new_reader else self.widens
@@ -62,17 +67,20 @@ class Bound(NamedTuple):
     is_exclusive: bool = False
 
 
-def compare_types(before: list[Shape], after: list[Shape]) -> Iterator[Difference]:
+def compare_types(before: list[Shape], after: list[Shape], direction: Direction) -> Iterator[Difference]:
     """Compare the types that any of the old and any of the new alternatives allow."""
     is_implied = all(shape.implied_types != TYPES for shape in (*before, *after))
     old, new = (
         frozenset[str]().union(*(shape.implied_types if is_implied else shape.types for shape in shapes))
         for shapes in (before, after)
     )
+    if old == new:
+        return
+    what = f"is now {format_types(new)} instead of {format_types(old)}"
     if old ^ new == {"null"}:
-        yield Difference("can now be null" if "null" in new else "can no longer be null", "null" in old, "null" in new)
-    elif old != new:
-        yield Difference(f"is now {format_types(new)} instead of {format_types(old)}", bool(old - new), bool(new - old))
+        what = "can now be null" if "null" in new else "can no longer be null"
+    unsent = {"null"} if direction.is_text else set()
+    yield Difference(what, bool(old - new - unsent), bool(new - old - unsent), keywords=("type", "enum", "const"))
 
 
 def format_types(types: frozenset[str]) -> str:
@@ -84,7 +92,8 @@ def format_types(types: frozenset[str]) -> str:
 
 def compare_constraints(old: Shape, new: Shape, types: frozenset[str], direction: Direction) -> Iterator[Difference]:
     """Compare what two shapes demand of values of these types."""
-    yield from _compare_values(old, new, types, direction)
+    for difference in _compare_values(old, new, types, direction):
+        yield difference._replace(keywords=("enum", "const"))
     writer = old if direction.is_new_reader else new
     for difference in _compare_limits(old, new, types):
         is_irrelevant = writer.values is not None and _meets_limits(writer, new if writer is old else old)
@@ -93,7 +102,7 @@ def compare_constraints(old: Shape, new: Shape, types: frozenset[str], direction
     before, after = (list(map(to_json, shape.get_all("default")[:1])) for shape in (old, new))
     if before != after:
         is_relied_on = bool(before and after) and direction.is_call
-        yield Difference(_describe_transition("default", before, after), narrows=is_relied_on)
+        yield Difference(_describe_transition("default", before, after), narrows=is_relied_on, keywords=("default",))
 
 
 def _compare_values(old: Shape, new: Shape, types: frozenset[str], direction: Direction) -> Iterator[Difference]:
@@ -133,11 +142,11 @@ def _compare_limits(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[D
     for end, word, sign in (("min", "minimum", 1), ("max", "maximum", -1)):
         if "integer" in types or "number" in types:
             bounds = (_find_number_bound(shape, word, sign, is_whole="number" not in types) for shape in (old, new))
-            yield from _compare_bounds(*bounds, label=word, sign=sign)
+            yield from _compare_bounds(*bounds, label=word, sign=sign, keywords=(word, f"exclusive{word.capitalize()}"))
         for kind, suffix, label in (*_SIZES, ("array", "Contains", "number of matching items")):
             if kind in types and (end + suffix in old.keywords or end + suffix in new.keywords):
                 sizes = (_find_size_bound(shape, end + suffix, sign) for shape in (old, new))
-                yield from _compare_bounds(*sizes, label=f"{word} {label}", sign=sign)
+                yield from _compare_bounds(*sizes, label=f"{word} {label}", sign=sign, keywords=(end + suffix,))
 
 
 def _list_numbers(shape: Shape, keyword: str) -> list[float]:
@@ -168,7 +177,7 @@ def _find_size_bound(shape: Shape, keyword: str, sign: int) -> Bound | None:
     return max((Bound(sign * size) for size in _list_numbers(shape, keyword) if size or sign < 0), default=None)
 
 
-def _compare_bounds(*bounds: Bound | None, label: str, sign: int) -> Iterator[Difference]:
+def _compare_bounds(*bounds: Bound | None, label: str, sign: int, keywords: tuple[str, ...]) -> Iterator[Difference]:
     old, new = bounds
     if old == new:
         return
@@ -176,7 +185,7 @@ def _compare_bounds(*bounds: Bound | None, label: str, sign: int) -> Iterator[Di
         [f"{sign * bound.number:,}{' (exclusive)' if bound.is_exclusive else ''}"] if bound else [] for bound in bounds
     )
     narrows = old is None or (new is not None and new > old)
-    yield Difference(_describe_transition(label, before, after), narrows, not narrows)
+    yield Difference(_describe_transition(label, before, after), narrows, not narrows, keywords=keywords)
 
 
 def _meets_limits(writer: Shape, reader: Shape) -> bool:
@@ -208,19 +217,19 @@ def _compare_forms(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[Di
         if keyword == "pattern" and narrows and widens:
             yield Difference(what, unknown="The registry can't tell which pattern allows more")
         else:
-            yield Difference(what, narrows, widens)
+            yield Difference(what, narrows, widens, keywords=(keyword,))
     if "integer" in types or "number" in types:
         yield from _compare_steps(*(_list_numbers(shape, "multipleOf") for shape in (old, new)))
     is_unique = new.has_flag("uniqueItems")
     if "array" in types and old.has_flag("uniqueItems") != is_unique:
         what = "can no longer contain duplicates" if is_unique else "can now contain duplicates"
-        yield Difference(what, is_unique, not is_unique)
+        yield Difference(what, is_unique, not is_unique, keywords=("uniqueItems",))
 
 
 def _compare_steps(old: list[float], new: list[float]) -> Iterator[Difference]:
     if set(old) != set(new):
         what = _describe_transition("step", list(map(str, old)), list(map(str, new)))
-        yield Difference(what, not _implies_steps(old, new), not _implies_steps(new, old))
+        yield Difference(what, not _implies_steps(old, new), not _implies_steps(new, old), keywords=("multipleOf",))
 
 
 def _implies_steps(steps: list[float], others: list[float]) -> bool:
@@ -236,9 +245,19 @@ def _describe_transition(label: str, before: list[str], after: list[str]) -> str
 def compare_dependencies(old: Shape, new: Shape) -> Iterator[Difference]:
     before, after = _list_dependencies(old), _list_dependencies(new)
     for trigger, name in sorted(after - before):
-        yield Difference(f"is now required with {trigger}", narrows=name not in old.required_names, field=name)
+        yield Difference(
+            f"is now required with {trigger}",
+            narrows=name not in old.required_names,
+            field=name,
+            keywords=_DEPENDENCIES,
+        )
     for trigger, name in sorted(before - after):
-        yield Difference(f"is no longer required with {trigger}", widens=name not in new.required_names, field=name)
+        yield Difference(
+            f"is no longer required with {trigger}",
+            widens=name not in new.required_names,
+            field=name,
+            keywords=_DEPENDENCIES,
+        )
 
 
 def _list_dependencies(shape: Shape) -> set[tuple[str, str]]:

@@ -2,13 +2,29 @@
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
-from typing import Literal
+from dataclasses import dataclass, field, replace
+from itertools import chain
+from typing import Literal, NamedTuple
 
 VerdictName = Literal["breaking", "not_compared", "harmless"]
 VERDICTS: tuple[VerdictName, ...] = ("breaking", "not_compared", "harmless")
 """The verdicts, the worst first."""
+PLACEHOLDER = re.compile(r"\{([^}]*)\}")
 Mode = Literal["backward", "forward", "full"]
+
+
+class Example(NamedTuple):
+    """A value that one version accepts and the other refuses."""
+
+    place: str
+    """What the value is, such as the request body of an operation."""
+    json: str
+    accepted_by: Literal["old", "new"]
+
+    @property
+    def caption(self) -> str:
+        change = "Valid before, refused now" if self.accepted_by == "old" else "Valid now, refused before"
+        return f"{change} ({self.place})" if self.place else change
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +41,9 @@ class Effect:
     """The operations and events that the change affects. Empty if it affects the whole API."""
     mode: Mode = "full"
     """For an event, the only kind of compatibility that the change breaks."""
+    keyword: str = field(default="", compare=False)
+    """The extension, option or directive for which there is no rule."""
+    example: Example | None = field(default=None, compare=False)
 
     @property
     def detail(self) -> str:
@@ -40,7 +59,7 @@ class Effect:
         return self.to_harmless()
 
     def to_harmless(self) -> "Effect":
-        return replace(self, verdict="harmless", reason="", mode="full")
+        return replace(self, verdict="harmless", reason="", mode="full", example=None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +71,8 @@ class Direction:
     unsent_keyword: str = ""
     """Properties with this keyword don't travel in this direction."""
     mode: Mode = "full"
+    is_text: bool = field(default=False, compare=False)
+    """Whether the value travels as text, as a parameter does."""
 
     @property
     def is_call(self) -> bool:
@@ -83,7 +104,11 @@ def _merge_copies(copies: list[Effect]) -> Effect:
     first, *others = (effect for effect in copies if effect.verdict == verdict)
     if not others:
         return first
-    reaches = tuple(dict.fromkeys(name for effect in (first, *others) for name in effect.reaches))
+    first = replace(first, example=next((effect.example for effect in (first, *others) if effect.example), None))
+    reaches = first.reaches
+    if any(other.reaches is not reaches for other in others):
+        distinct_reaches = {id(effect.reaches): effect.reaches for effect in (first, *others)}
+        reaches = tuple(dict.fromkeys(chain.from_iterable(distinct_reaches.values())))
     merged = replace(first, reaches=reaches if first.reaches and all(other.reaches for other in others) else ())
     if all(other.mode == first.mode for other in others):
         return merged
@@ -99,6 +124,12 @@ def to_key(name: str) -> str:
     if "/" in name:
         return re.sub(r"\{[^}]*\}", "{}", name.partition("?")[0])
     return re.sub(r"[\W_]", "", name).casefold()
+
+
+def are_placeholders_swapped(old: str, new: str) -> bool:
+    """Whether a placeholder of a path or address now stands where another one stood."""
+    old_names, new_names = PLACEHOLDER.findall(old), PLACEHOLDER.findall(new)
+    return any(name in old_names and name != former for former, name in zip(old_names, new_names, strict=False))
 
 
 def format_list(names: Iterable[str], limit: int = 6) -> str:

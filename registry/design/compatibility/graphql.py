@@ -11,7 +11,9 @@ from graphql.utilities import BreakingChange, find_schema_changes
 from graphql.utilities.sort_value_node import sort_value_node
 
 from ..definitions import graphql
+from .accounting import declarations
 from .effects import Effect
+from .reach import Reach
 from .rest import compare_rest, judge_as
 
 _COORDINATE = re.compile(r"(@?\w+)(?:\.(\w+))?")
@@ -26,7 +28,13 @@ class GraphqlApi:
     document: DocumentNode
 
 
-def compare_graphql(old: GraphqlApi, new: GraphqlApi) -> Iterator[Effect]:
+def compare_graphql(old: GraphqlApi, new: GraphqlApi) -> list[Effect]:
+    effects = list(_apply_rules(old, new))
+    before, after = declarations.read_graphql(old.document), declarations.read_graphql(new.document)
+    return effects + declarations.list_unjudged(before, after, effects)
+
+
+def _apply_rules(old: GraphqlApi, new: GraphqlApi) -> Iterator[Effect]:
     try:
         before, after = graphql.build_schema(old.document), graphql.build_schema(new.document)
         changes = find_schema_changes(before, after) if before and after else []
@@ -141,16 +149,18 @@ class _Usage:
     def __init__(self, schema: GraphQLSchema) -> None:
         self.schema = schema
         self.roots = {root.name for root in (schema.query_type, schema.mutation_type, schema.subscription_type) if root}
-        self.parents: dict[str, set[str]] = {}
-        self.operations: dict[str, set[str]] = {}
-        self.reaches: dict[str, tuple[str, ...]] = {}
-        for name, declared in schema.type_map.items():
-            for field_name, field in getattr(declared, "fields", {}).items():
-                for inner in _list_type_names(field):
-                    users, user = (self.operations, field_name) if name in self.roots else (self.parents, name)
-                    users.setdefault(inner, set()).add(user)
-            for subtype in schema.get_possible_types(declared) if is_abstract_type(declared) else ():
-                self.parents.setdefault(subtype.name, set()).add(name)
+        types_by_operation: dict[str, list[str]] = {}
+        for root in self.roots:
+            for name, field in getattr(schema.type_map[root], "fields", {}).items():
+                types_by_operation.setdefault(name, []).extend(_list_type_names(field))
+        self.reach = Reach(dict(sorted(types_by_operation.items())), self._list_inner)
+
+    def _list_inner(self, name: str) -> Iterator[str]:
+        declared = self.schema.type_map.get(name)
+        for field in getattr(declared, "fields", {}).values() if name not in self.roots else ():
+            yield from _list_type_names(field)
+        if is_abstract_type(declared):
+            yield from (subtype.name for subtype in self.schema.get_possible_types(declared))
 
     def locate(self, description: str) -> tuple[str, tuple[str, ...]]:
         """Return the type that a description of the library is about, and the operations that use it."""
@@ -161,17 +171,7 @@ class _Usage:
         match = next((match for match in coordinates if match[2]), coordinates[-1 if is_member else 0])
         if match[1] in self.roots:
             return match[1], (match[2],) if match[2] else ()
-        return match[1], self._find_operations(match[1])
-
-    def _find_operations(self, name: str) -> tuple[str, ...]:
-        if name not in self.reaches:
-            types, seen = [name], {name}
-            for current in types:
-                unseen = self.parents.get(current, set()) - seen
-                seen |= unseen
-                types += unseen
-            self.reaches[name] = tuple(sorted(set().union(*(self.operations.get(current, ()) for current in types))))
-        return self.reaches[name]
+        return match[1], self.reach.list_users(match[1])
 
 
 def _list_type_names(field: Any) -> list[str]:

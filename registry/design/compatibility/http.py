@@ -6,13 +6,23 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from .access import Security, compare_addresses, compare_security
-from .documents import Document, as_dict, has_effect, is_same
-from .effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, Direction, Effect, to_key
+from .documents import Document, as_dict, has_effect, is_same, normalize_media_type
+from .effects import (
+    PLACEHOLDER,
+    REQUEST,
+    RESPONSE,
+    WEBHOOK,
+    WEBHOOK_REPLY,
+    Direction,
+    Effect,
+    are_placeholders_swapped,
+    to_key,
+)
+from .pairing import Pairing
 from .rest import NO_RULE, Judged, compare_rest, judge_as
 from .schemas import SchemaComparison
 from .shapes import TYPES, Shapes
 
-_PLACEHOLDER = re.compile(r"\{([^}]*)\}")
 _ORIGIN = re.compile(r"(?:[a-z]+:)?//[^/]*", re.IGNORECASE)
 _ENCODINGS = ("encoding", "itemEncoding", "prefixEncoding")
 _IGNORED_HEADERS = ("accept", "content-type", "authorization")
@@ -49,6 +59,8 @@ class HttpOperation:
     is_webhook: bool = False
     parent: str = ""
     """For a callback, the operation that it belongs to."""
+    originals: tuple[Any, ...] = ()
+    """The parts of the file that were converted to it."""
 
     @property
     def name(self) -> str:
@@ -68,25 +80,28 @@ class HttpApi:
 
 def compare_http(old: HttpApi, new: HttpApi) -> Iterator[Effect]:
     schemas = SchemaComparison(old.document, new.document)
-    by_name = {operation.name: operation for operation in new.operations}
-    # Paths may differ only in a placeholder's name. One that was there before can't stand in for its removed twin.
-    old_names = {operation.name for operation in old.operations}
-    by_key = {to_key(operation.name): operation for operation in new.operations if operation.name not in old_names}
-    by_full_path = {to_key(_include_base_path(operation).name): operation for operation in new.operations}
-    unmatched = dict(by_name)
-    for before in old.operations:
-        after = by_name.get(before.name) or by_key.get(to_key(before.name))
-        moved = by_full_path.get(to_key(_include_base_path(before).name)) if after is None else None
-        if moved and to_key(moved.name) != to_key(before.name):
+    documents = old.document, new.document
+    pairing = Pairing(old.operations, new.operations)
+    pairing.match_by(lambda operation: operation.name)
+    pairing.match_by(lambda operation: (operation.name, *operation.addresses))
+    pairing.match_by(lambda operation: to_key(operation.name))
+    pairing.match_by(lambda operation: to_key(_include_base_path(operation).name))
+    pairing.match_by(lambda operation: (to_key(operation.name), str(operation.value.get("operationId"))))
+    pairing.match_equal(lambda before, after: before.name == after.name)
+    for before in pairing.removed:
+        old.document.mark_settled(*before.originals[:1])
+        reason = "Its receivers are no longer called" if before.is_webhook else "Its callers fail"
+        yield Effect("breaking", before.name, "the operation was removed", reason, before.reaches)
+    for before, after in pairing.pairs:
+        old.document.mark_read(*before.originals)
+        new.document.mark_read(*after.originals)
+        if to_key(before.name) != to_key(after.name):
             before = replace(before, addresses=_include_base_path(before).addresses)
-            after = replace(moved, addresses=_include_base_path(moved).addresses)
-        if after is None:
-            reason = "Its receivers are no longer called" if before.is_webhook else "Its callers fail"
-            yield Effect("breaking", before.name, "the operation was removed", reason, before.reaches)
-            continue
-        unmatched.pop(after.name, None)
-        yield from _OperationComparer(before, after, (old.document, new.document), schemas).compare()
-    yield from (Effect("harmless", name, "the operation is new", reaches=unmatched[name].reaches) for name in unmatched)
+            after = replace(after, addresses=_include_base_path(after).addresses)
+        yield from _OperationComparer(before, after, documents, schemas).compare()
+    for after in pairing.added:
+        new.document.mark_settled(*after.originals[:1])
+        yield Effect("harmless", after.name, "the operation is new", reaches=after.reaches)
     yield from schemas.list_effects()
     yield from compare_rest((old.rest, new.rest), "Description", "the API", documents=(old.document, new.document))
 
@@ -126,10 +141,11 @@ class _OperationComparer:
         if old.value.get("$ref") != new.value.get("$ref"):
             yield self._report_missing("the operation")
             return
-        old_names, new_names = _PLACEHOLDER.findall(old.path), _PLACEHOLDER.findall(new.path)
-        if any(name in old_names and name != former for former, name in zip(old_names, new_names, strict=False)):
+        if are_placeholders_swapped(old.path, new.path):
             yield self._judge(f"the path is now {new.path}, in another order", self.request, narrows=True)
-        yield from self._compare_values(_index_parameters(old), _index_parameters(new), self.request)
+        before, after = map(_index_parameters, (old, new), self.documents)
+        old_values, new_values = map(_spread_objects, (before, after), (after, before), self.schemas.shapes)
+        yield from self._compare_values(old_values, new_values, self.request)
         yield from self._compare_request_body()
         yield from self._compare_responses()
         yield from self._compare_rest("the operation", old.value, new.value, _OPERATION)
@@ -171,7 +187,9 @@ class _OperationComparer:
                     yield from self._compare_content(label, before, after, direction)
                 else:
                     old_schema, new_schema = map(_get_text_schema, (before, after), self.schemas.shapes)
-                    self.schemas.add(old_schema, new_schema, direction, self.name, label, self.reaches)
+                    self.schemas.add(
+                        old_schema, new_schema, replace(direction, is_text=True), self.name, label, self.reaches
+                    )
 
     def _compare_required(
         self, label: str, old: dict[str, Any], new: dict[str, Any], direction: Direction
@@ -217,6 +235,9 @@ class _OperationComparer:
         for status in old | new:
             label = f"response {status}"
             old_status, new_status = (status if status in side else f"{status[:1]}XX" for side in (old, new))
+            if (old_status in old) != (new_status in new) and status[:1] in ("4", "5"):
+                responses = old.get(old_status, old.get("default")), new.get(new_status, new.get("default"))
+                yield from self._compare_error_bodies(label, *self._follow(*responses))
             if new_status not in new:
                 is_success = status[:1] in ("2", "3") or list(old) == ["default"]
                 is_listed = status.endswith("XX") and any(other[:1] == status[:1] for other in new)
@@ -227,11 +248,18 @@ class _OperationComparer:
             else:
                 yield from self._compare_response(label, *self._follow(old[old_status], new[new_status]))
 
+    def _compare_error_bodies(self, label: str, old: dict[str, Any], new: dict[str, Any]) -> Iterator[Effect]:
+        """One of the two is the default response. Authors often list a status without repeating its body."""
+        if old.get("content") and new.get("content"):
+            yield from self._compare_content(f"body of {label}", old, new, self.response)
+
     def _compare_response(self, label: str, old: dict[str, Any], new: dict[str, Any]) -> Iterator[Effect]:
         if old.get("$ref") != new.get("$ref"):
             yield self._report_missing(label)
             return
-        yield from self._compare_values(_index_headers(old, label), _index_headers(new, label), self.response)
+        yield from self._compare_values(
+            _index_headers(old, label, self.documents[0]), _index_headers(new, label, self.documents[1]), self.response
+        )
         yield from self._compare_content(f"body of {label}", old, new, self.response)
         yield from self._compare_rest(label, old, new, _RESPONSE)
 
@@ -284,9 +312,9 @@ def _reword_for_webhook(effect: Effect) -> Effect:
     return replace(effect, what="the credentials of webhooks changed", reason=reason)
 
 
-def _index_parameters(operation: HttpOperation) -> _Values:
+def _index_parameters(operation: HttpOperation, document: Document) -> _Values:
     """Path parameters are matched by position, and headers without letter case."""
-    placeholders = _PLACEHOLDER.findall(operation.path) if not operation.is_webhook else []
+    placeholders = PLACEHOLDER.findall(operation.path) if not operation.is_webhook else []
     values: _Values = {
         ("path", str(index)): (f"path parameter {name}", {"in": "path", "required": True})
         for index, name in enumerate(placeholders)
@@ -295,12 +323,37 @@ def _index_parameters(operation: HttpOperation) -> _Values:
         location = str(parameter.get("in", ""))
         name = str(parameter.get("name", parameter.get("$ref", "")))
         if location == "path" and name in placeholders:
+            document.mark_read(parameter)
             values[location, str(placeholders.index(name))] = f"path parameter {name}", parameter | {"required": True}
         elif location == "header" and name.lower() not in _IGNORED_HEADERS:
             values[location, name.lower()] = f"header {name}", parameter
         elif location != "header":
             values[location, name] = f"{location} parameter {name}".strip(), parameter
+        else:
+            document.mark_settled(parameter)
     return values
+
+
+def _spread_objects(values: _Values, other_values: _Values, shapes: Shapes) -> _Values:
+    """An exploded object in a query is sent as one parameter for each field. Its own name isn't sent."""
+    spread_values = dict(values)
+    for key, (_, parameter) in values.items():
+        is_exploded = _describe_style(parameter, is_composite=True) == "form (exploded)"
+        if key in other_values or key[0] != "query" or not is_exploded:
+            continue
+        shape = shapes.build([_get_schema(parameter)])
+        is_plain = set(filter(has_effect, shape.keywords)) <= {"type", "properties", "required"}
+        if not is_plain or not shape.properties or any(("query", name) in spread_values for name in shape.properties):
+            continue
+        del spread_values[key]
+        for name, schemas in shape.properties.items():
+            # Who sends one field of an optional object has to send its required ones.
+            is_sent = parameter.get("required") is True or any(
+                ("query", other) in other_values for other in shape.properties
+            )
+            field = parameter | {"schema": {"allOf": schemas}, "required": is_sent and name in shape.required_names}
+            spread_values["query", name] = f"query parameter {name}", field
+    return spread_values
 
 
 def _select_encodings(media: dict[str, Any], ignored_names: set[str]) -> dict[str, Any]:
@@ -308,8 +361,9 @@ def _select_encodings(media: dict[str, Any], ignored_names: set[str]) -> dict[st
     return {keyword: media.get(keyword) for keyword in _ENCODINGS} | {"encoding": by_name}
 
 
-def _index_headers(response: dict[str, Any], label: str) -> _Values:
+def _index_headers(response: dict[str, Any], label: str, document: Document) -> _Values:
     headers = as_dict(response.get("headers"))
+    document.mark_settled(*(header for name, header in headers.items() if name.lower() == "content-type"))
     return {
         ("header", name.lower()): (f"header {name} of {label}", header)
         for name, header in headers.items()
@@ -322,9 +376,7 @@ def _index_responses(responses: dict[str, Any]) -> dict[str, Any]:
 
 
 def _index_content(holder: dict[str, Any]) -> dict[str, Any]:
-    """JSON is always UTF-8, and it is the usual encoding of other text."""
-    content = as_dict(holder.get("content"))
-    return {re.sub(r'\s|;\s*charset="?utf-8"?', "", kind.lower()): media for kind, media in content.items()}
+    return {normalize_media_type(kind): media for kind, media in as_dict(holder.get("content")).items()}
 
 
 def _match_media_type(kind: str, offered: dict[str, Any], direction: Direction) -> str | None:
@@ -339,7 +391,7 @@ def _match_media_type(kind: str, offered: dict[str, Any], direction: Direction) 
     prefix = plain.removesuffix("*").removesuffix("*/") if plain.endswith("*") else f"{kind};"
     suffix = f"+{plain.partition('/')[2]}"
     narrower = (other for other in offered if other.startswith(prefix) or other.endswith(suffix))
-    return next(narrower, None)
+    return next((other for other in narrower if "charset=" not in other or "*" in kind), None)
 
 
 def _get_schema(holder: dict[str, Any]) -> Any:

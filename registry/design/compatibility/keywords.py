@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 from ..definitions.schemas import MAX_MATCHED_LENGTH, MAX_PATTERN_LENGTH, is_risky
 from . import constraints
+from .budget import spend
 from .constraints import Difference
 from .documents import as_dict, as_list, is_same
 from .effects import Direction, format_list
@@ -62,7 +63,7 @@ class KeywordComparer:
         if types:
             yield from self._compare_conditions(old, new)
         for keyword in list_changed_keys(_collect_rest(old), _collect_rest(new)):
-            yield Difference(f"changed in {keyword[:80]}", unknown=NO_RULE)
+            yield Difference(f"changed in {keyword[:80]}", unknown=NO_RULE, keywords=(keyword,))
 
     def _pair(self, old: list[Any], new: list[Any], step: str, owner: str = "") -> Iterator[Inner]:
         if not _is_same_leaf(old, new):
@@ -97,7 +98,10 @@ class KeywordComparer:
             yield from (difference._replace(field=name, owner=owner) for difference in differences)
 
     def _is_sent(self, shapes: Shapes, schemas: list[Any]) -> bool:
-        return bool(schemas) and not shapes.build(schemas).has_flag(self.direction.unsent_keyword)
+        if schemas and shapes.build(schemas).has_flag(self.direction.unsent_keyword):
+            shapes.document.mark_settled(*schemas)
+            return False
+        return bool(schemas)
 
     def _describe_addition(self, old: Shape, name: str, *, is_required: bool) -> Iterator[Difference]:
         """Callers are expected to ignore new fields of responses. Events are often validated against a schema."""
@@ -123,7 +127,12 @@ class KeywordComparer:
         was_closed, is_closed = False in before, False in after
         if was_closed != is_closed:
             what = "no longer allows other fields" if is_closed else "now allows other fields"
-            yield Difference(what, narrows=is_closed, widens=was_closed and not self.direction.is_call)
+            yield Difference(
+                what,
+                narrows=is_closed,
+                widens=was_closed and not self.direction.is_call,
+                keywords=("additionalProperties", "unevaluatedProperties"),
+            )
         elif not is_closed:
             yield from self._pair(before, after, ".*")
         old_patterns, new_patterns = old.collect_named("patternProperties"), new.collect_named("patternProperties")
@@ -146,6 +155,7 @@ class KeywordComparer:
             what = f"is now told apart by {new_name}" if new_name else f"is no longer told apart by {old_name}"
             yield Difference(what, narrows=bool(new_name), widens=bool(old_name))
             return
+        spend(len(before))
         if old_name:
             before, after = _add_unmapped(before, self.old, old), _add_unmapped(after, self.new, new)
         if removed := [name for name in before if name not in after]:
@@ -169,7 +179,7 @@ class KeywordComparer:
         if len(before) != len(after):
             is_added = len(after) > len(before)
             what = f"has a new {label} ({keyword})" if is_added else f"no longer has a {label} ({keyword})"
-            yield Difference(what, narrows=bool(after), widens=bool(before))
+            yield Difference(what, narrows=bool(after), widens=bool(before), keywords=(keyword,))
             return
         for old_schema, new_schema in zip(before, after, strict=True):
             for inner in self._pair([old_schema], [new_schema], f" ({keyword})"):
@@ -229,11 +239,11 @@ def _find_additional(shape: Shape) -> list[Any]:
 def _find_schemas_of_other(shape: Shape, name: str) -> list[Any]:
     """Return the schemas that apply to a property that the shape doesn't declare."""
     by_pattern = shape.collect_named("patternProperties")
-    matching = [schema for pattern in by_pattern if _matches(pattern, name) for schema in by_pattern[pattern]]
+    matching = [schema for pattern in by_pattern if matches_pattern(pattern, name) for schema in by_pattern[pattern]]
     return [schema for schema in matching or _find_additional(shape) if schema not in ({}, True)]
 
 
-def _matches(pattern: str, name: str) -> bool:
+def matches_pattern(pattern: str, name: str) -> bool:
     if len(pattern) > MAX_PATTERN_LENGTH or len(name) > MAX_MATCHED_LENGTH or is_risky(pattern):
         return False
     try:

@@ -7,10 +7,11 @@ from typing import Any, Literal
 from ..definitions import proto
 from .access import Security, compare_addresses, compare_security
 from .avro import compare_avro
-from .documents import Document, as_dict, has_effect, is_same
-from .effects import EVENT, Direction, Effect, to_key
+from .documents import Document, as_dict, has_effect, is_same, normalize_media_type
+from .effects import EVENT, Direction, Effect, are_placeholders_swapped, to_key
+from .pairing import Pairing
 from .protobuf import ProtoApi, compare_proto
-from .rest import NO_RULE, compare_rest, judge_as
+from .rest import NO_RULE, compare_rest, find_extension, judge_as
 from .schemas import SchemaComparison
 
 Language = Literal["JSON Schema", "Avro", "Protobuf", "another language"]
@@ -43,6 +44,10 @@ class Message:
     value: dict[str, Any] = field(default_factory=dict)
     """The AsyncAPI message with its traits and its content type."""
     directions: tuple[Direction, ...] = EVENT
+    key: str | None = None
+    """Its key in the file, if it has one."""
+    original: Any = None
+    """The message as the file has it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,13 +56,19 @@ class Channel:
 
     address: str
     action: str
-    messages: dict[str, Message]
+    messages: list[Message]
     bindings: dict[str, Any] = field(default_factory=dict)
     parameters: list[Any] = field(default_factory=list)
     addresses: list[str] = field(default_factory=list)
     security: Security = field(default_factory=list)
     rest: dict[str, Any] = field(default_factory=dict)
     """What the channel, its operations and its servers say, as far as no rule reads it."""
+    originals: list[Any] = field(default_factory=list, compare=False)
+    """The file's channels with this address."""
+
+    @property
+    def reaches(self) -> tuple[str, ...]:
+        return tuple(filter(None, (self.address, *(message.name for message in self.messages))))
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,21 +80,41 @@ class MessageApi:
 
 def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
     comparer = _MessageComparer(old.document, new.document)
-    remaining = {(to_key(f"/{channel.address}"), channel.action): channel for channel in new.channels}
-    for before in old.channels:
-        reaches = tuple(filter(None, (before.address, *(message.name for message in before.messages.values()))))
-        after = remaining.pop((to_key(f"/{before.address}"), before.action), None)
-        if after is None:
-            what = f"the application no longer {before.action}s messages here"
-            yield Effect("breaking", before.address, what, "Its partners on this channel are cut off", reaches)
-        else:
-            yield from comparer.compare_channel(before, after, reaches)
-    for channel in remaining.values():
+    pairing = Pairing(old.channels, new.channels)
+    pairing.match_by(lambda channel: (channel.address, channel.action))
+    pairing.match_by(lambda channel: (to_key(f"/{channel.address}"), channel.action))
+    pairing.match_by(lambda channel: (to_key(f"/{channel.address}"), channel.action, frozenset(channel.reaches[1:])))
+    for channel in pairing.removed:
+        _mark_reported(channel, old.document)
+        what = f"the application no longer {channel.action}s messages here"
+        yield Effect("breaking", channel.address, what, "Its partners on this channel are cut off", channel.reaches)
+    for before, after in pairing.pairs:
+        old.document.mark_read(*before.originals)
+        new.document.mark_read(*after.originals)
+        yield from comparer.compare_channel(before, after, before.reaches)
+    for channel in pairing.added:
+        _mark_reported(channel, new.document)
         yield Effect(
             "harmless", channel.address, f"the application now {channel.action}s messages here", "", (channel.address,)
         )
     yield from comparer.schemas.list_effects()
     yield from compare_rest((old.rest, new.rest), "Description", "the API", documents=comparer.documents)
+
+
+def _mark_reported(channel: Channel, document: Document) -> None:
+    document.mark_read(*channel.originals)
+    for message in channel.messages:
+        document.mark_read(message.original)
+
+
+def _judge_new_message(message: Message, channel: Channel) -> Effect:
+    """Whoever reads a channel gets each kind of message on it."""
+    for direction in message.directions:
+        if channel.address and channel.messages and not direction.is_new_reader:
+            what = f"the channel now also carries {message.name}"
+            reason = "Consumers that expect only the old kinds of messages can fail"
+            return Effect("breaking", channel.address, what, reason, channel.reaches, direction.mode)
+    return Effect("harmless", message.name, "the message is new", "", (message.name,))
 
 
 class _MessageComparer:
@@ -99,22 +130,43 @@ class _MessageComparer:
         for before, after in zip(old.parameters, new.parameters, strict=False):
             for direction in EVENT:
                 self.schemas.add(before, after, direction, old.address, "address parameter", reaches)
-        removed = [message for key, message in old.messages.items() if key not in new.messages]
-        added = [message for key, message in new.messages.items() if key not in old.messages]
-        pairs = [(message, new.messages[key]) for key, message in old.messages.items() if key in new.messages]
-        # The name of a message isn't sent, so one that takes the place of another is the same message.
-        if len(removed) == len(added) == 1:
-            pairs.append((removed.pop(), added.pop()))
-        for message in removed:
+        if are_placeholders_swapped(old.address, new.address):
+            what = f"the address is now {new.address}, in another order"
+            yield Effect("breaking", old.address, what, MISSES_MESSAGES, reaches)
+        pairing = self._pair_messages(old.messages, new.messages)
+        for message in pairing.removed:
+            self.documents[0].mark_settled(message.original)
             reason = "Programs that rely on it are cut off"
             yield Effect("breaking", message.name, "the message was removed", reason, (message.name,))
-        yield from (Effect("harmless", message.name, "the message is new", "", (message.name,)) for message in added)
-        for old_message, new_message in pairs:
+        for message in pairing.added:
+            self.documents[1].mark_read(message.original)
+            yield _judge_new_message(message, old)
+        for old_message, new_message in pairing.pairs:
             yield from self._compare_message(
                 old_message, new_message, tuple(filter(None, (old_message.name, old.address)))
             )
 
+    def _pair_messages(self, old: list[Message], new: list[Message]) -> Pairing[Message]:
+        """Names and order aren't sent, so a message that has no namesake is recognized by its content."""
+        pairing = Pairing(old, new)
+        pairing.match_by(lambda message: str(message.value.get("name") or message.value.get("messageId") or "") or None)
+        pairing.match_by(lambda message: message.key)
+        pairing.match_equal(lambda before, after: is_same(_get_content(before), _get_content(after), self.documents))
+        pairing.match_by(lambda message: str(message.value.get("title") or "") or None)
+        pairing.match_equal(self._means_the_same)
+        pairing.match_by(_list_field_names)
+        pairing.match_by(lambda _: "the only one that is left")
+        return pairing
+
+    def _means_the_same(self, old: Message, new: Message) -> bool:
+        trial = _MessageComparer(*self.documents)
+        return not list(trial._compare_message(old, new, ())) and not trial.schemas.has_differences()
+
     def _compare_message(self, old: Message, new: Message, reaches: tuple[str, ...]) -> Iterator[Effect]:
+        for message, document in zip((old, new), self.documents, strict=True):
+            document.mark_read(message.original)
+            if message.payload and message.payload.language != "JSON Schema":
+                document.mark_settled(message.value.get("payload"))
         for effect in self._compare_payloads(old, new.payload, reaches):
             yield replace(effect, reaches=reaches)
         headers = [message.value.get("headers") or {} for message in (old, new)]
@@ -170,12 +222,23 @@ class _MessageComparer:
             elif name in _ROUTING | _SCHEMAS and old_value is not None:
                 yield Effect("breaking", subject, f"{label} changed", MISSES_MESSAGES, reaches)
             else:
-                yield Effect("not_compared", subject, f"{label} changed", NO_RULE, reaches)
+                yield Effect(
+                    "not_compared", subject, f"{label} changed", NO_RULE, reaches, keyword=find_extension(name)
+                )
+
+
+def _get_content(message: Message) -> list[Any]:
+    fields = {name: value for name, value in message.value.items() if name not in ("name", "messageId", "payload")}
+    return [fields, message.payload and message.payload.schema]
+
+
+def _list_field_names(message: Message) -> frozenset[str] | None:
+    return frozenset(as_dict(as_dict(message.payload and message.payload.schema).get("properties"))) or None
 
 
 def _list_facts(message: Message, document: Document) -> dict[str, Any]:
     return {
-        "content type": message.value.get("contentType"),
+        "content type": normalize_media_type(str(message.value.get("contentType") or "")),
         "place of the correlation ID": document.follow_object(message.value.get("correlationId")).get("location"),
         "reference": message.value.get("$ref"),
     }

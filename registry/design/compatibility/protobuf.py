@@ -4,11 +4,15 @@ import itertools
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Literal
 
 from ..definitions.proto.tree import INTEGERS, SCALARS, Enum, Field, Message, Method, Option, Options, ProtoFile
+from .accounting import declarations
+from .budget import spend
 from .documents import has_effect
-from .effects import BACKWARD, FORWARD, Effect
+from .effects import BACKWARD, FORWARD, Effect, to_key
+from .reach import Reach
 from .rest import NO_RULE, list_changed_keys
 
 _VARINTS = {name: INTEGERS[name] for name in ("int32", "uint32", "int64", "uint64")}
@@ -26,7 +30,9 @@ _NEWER_NAMES = {"(validate.rules)": "(buf.validate.field)", "(validate.required)
 _DEMAND = re.compile(r"required|\.(min_\w+|len|gte?|const|pattern)\b", re.IGNORECASE)
 MAX_RENAMED_TYPES = 100
 MAX_OPTION_DEPTH = 20
-Harm = Literal["bytes", "code", "missing", "narrower", "wider", "refused", "allowed", "none", "unknown", "undeclared"]
+Harm = Literal[
+    "bytes", "code", "missing", "narrower", "wider", "refused", "allowed", "none", "unknown", "undeclared", "unreadable"
+]
 """`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value. `narrower` and
 `wider`: the new version holds fewer or more values. `refused` and `allowed`: its validation is stricter or looser.
 """
@@ -37,10 +43,12 @@ _REASONS: dict[Harm, str] = {
     "narrower": "Values of the old version can be cut off",
     "wider": "Programs with the old version can cut off values",
     "refused": "Messages that were valid are refused",
+    "unreadable": "Programs with the old version refuse a message with this value",
     "unknown": NO_RULE,
     "undeclared": "The type is declared in a file that is missing",
 }
-Finding = tuple[str, Harm]
+Finding = tuple[str, Harm] | tuple[str, Harm, str]
+"""What changed, its harm, and the option that it is about."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,25 +99,26 @@ class _Declarations:
     def shorten(self, name: str) -> str:
         return name.removeprefix(f"{self.package}.") if self.package else name
 
-    def find_users(self, events: dict[str, str] | None) -> dict[str, list[str]]:
+    def find_users(self, events: dict[str, str] | None) -> Reach[str]:
         """Return the methods or events that lead to each type."""
-        roots = {name: [method.request, method.response] for name, method in self.methods.items()}
-        users: dict[str, list[str]] = {}
-        for user, names in (roots if events is None else {name: [events[name]] for name in events}).items():
-            scope = self.files[user].package if events is None else self.package
-            reached = list(dict.fromkeys(self.resolve(name, scope) for name in names))
-            seen = set(reached)
-            for name in reached:
-                users.setdefault(name, []).append(user)
-                declared = self.types.get(name)
-                inner = {self.resolve(field.type, name) for field in getattr(declared, "fields", ())} - seen
-                seen |= inner
-                reached += inner
-        return users
+        roots = {event: [self.resolve(name, self.package)] for event, name in (events or {}).items()}
+        for path, method in self.methods.items() if events is None else ():
+            roots[path] = [self.resolve(name, self.files[path].package) for name in (method.request, method.response)]
+        return Reach(roots, lambda name: [self.resolve(field.type, name) for field in self._list_fields(name)])
+
+    @cached_property
+    def required_types(self) -> set[str]:
+        fields = ((name, field) for name in self.types for field in self._list_fields(name))
+        return {self.resolve(field.type, name) for name, field in fields if field.label == "required"}
+
+    def _list_fields(self, name: str) -> list[Field]:
+        return getattr(self.types.get(name), "fields", [])
 
 
-def compare_proto(old: ProtoApi, new: ProtoApi) -> Iterator[Effect]:
-    return _ProtoComparer(old, new).compare()
+def compare_proto(old: ProtoApi, new: ProtoApi) -> list[Effect]:
+    effects = list(_ProtoComparer(old, new).compare())
+    before, after = (declarations.read_proto(api.files, api.events) for api in (old, new))
+    return effects + declarations.list_unjudged(before, after, effects)
 
 
 class _ProtoComparer:
@@ -131,7 +140,7 @@ class _ProtoComparer:
         names = [name for name in self.old.types if name in self.users or (is_offered and self._is_kept(name))]
         for name in names:
             yield from self._judge_all(
-                self.old.shorten(name), self._compare_type(name, name), *self.users.get(name, ())
+                self.old.shorten(name), self._compare_type(name, name), self.users.list_users(name)
             )
         for name in [*self.new.types, *self.new.extensions]:
             if name not in self.old.files:
@@ -157,17 +166,17 @@ class _ProtoComparer:
         for old, new in {(id(old), id(new)): (old, new) for old, new in pairs}.values():
             yield from self._judge_all("Options", _compare_options(new.path or "the file", old.options, new.options))
 
-    def _judge_all(self, subject: str, findings: Iterable[Finding], *reaches: str) -> list[Effect]:
-        return [self._judge(subject, what, harm, reaches) for what, harm in findings]
+    def _judge_all(self, subject: str, findings: Iterable[Finding], reaches: tuple[str, ...] = ()) -> list[Effect]:
+        return [self._judge(subject, reaches, *finding) for finding in findings]
 
-    def _judge(self, subject: str, what: str, harm: Harm, reaches: tuple[str, ...]) -> Effect:
+    def _judge(self, subject: str, reaches: tuple[str, ...], what: str, harm: Harm, option: str = "") -> Effect:
         effect = Effect("breaking", subject, what, _REASONS.get(harm, ""), reaches)
         is_event = self.old_events is not None
         if harm in ("unknown", "undeclared"):
-            return replace(effect, verdict="not_compared")
+            return replace(effect, verdict="not_compared", keyword=option)
         if harm in ("none", "code" if is_event else "allowed"):
             return effect.to_harmless()
-        if harm in ("missing", "wider", "allowed") and is_event:
+        if harm in ("missing", "wider", "allowed", "unreadable") and is_event:
             return replace(effect, reason=FORWARD.reason, mode="forward")
         if harm in ("narrower", "refused") and is_event:
             return replace(effect, reason=BACKWARD.reason, mode="backward")
@@ -180,12 +189,12 @@ class _ProtoComparer:
             if after not in self.new.types:
                 yield Effect("breaking", name, "the event was removed", "Its consumers no longer get it", (name,))
             elif before != after:
-                yield from self._judge_all(name, self._compare_type(before, after), name)
+                yield from self._judge_all(name, self._compare_type(before, after), (name,))
 
     def _compare_methods(self) -> Iterator[Effect]:
         for path in filter(self._is_kept, self.old.methods):
             if path in self.new.methods:
-                yield from self._judge_all(path, self._compare_method(path), path)
+                yield from self._judge_all(path, self._compare_method(path), (path,))
             else:
                 yield Effect("breaking", path, "the method was removed", "Its callers fail", (path,))
         for path in self.new.methods:
@@ -216,12 +225,13 @@ class _ProtoComparer:
         if isinstance(old, Message) and isinstance(new, Message):
             yield from self._compare_fields(old, new, old_name, new_name)
         elif isinstance(old, Enum) and isinstance(new, Enum):
-            yield from _compare_values(old, new)
+            yield from _compare_values(old, new, is_required=old_name in self.old.required_types)
         else:
             yield "an enum and a message were exchanged", "bytes"
         yield from _compare_reservations(old, new)
 
     def _compare_fields(self, old: Message, new: Message, old_scope: str, new_scope: str) -> Iterator[Finding]:
+        spend(len(old.fields))
         remaining = {field.number: field for field in old.fields}
         old_numbers = {field.name: field.number for field in old.fields}
         for field in new.fields:
@@ -267,6 +277,8 @@ class _ProtoComparer:
     def _judge_types(self, old_name: str, new_name: str) -> Harm:
         """Judge a type in the place of another. Messages with other names can have the same fields."""
         old, new = self.old.types.get(old_name), self.new.types.get(new_name)
+        if isinstance(old, Enum) and isinstance(new, Enum):
+            return "code" if _has_same_meanings(old, new) else "bytes"
         kinds = ("enum" if isinstance(old, Enum) else old_name, "enum" if isinstance(new, Enum) else new_name)
         if harm := _judge_scalars(*kinds):
             return harm
@@ -277,11 +289,22 @@ class _ProtoComparer:
         if not (isinstance(old, Message) and isinstance(new, Message)) or len(self.compared) > MAX_RENAMED_TYPES:
             return "bytes"
         self.compared.add((old_name, new_name))
-        harms = {harm for _, harm in self._compare_type(old_name, new_name)} - {"code", "none"}
+        harms = {harm for _, harm, *_ in self._compare_type(old_name, new_name)} - {"code", "none"}
         if not harms:
             return "code"
         self.compared.discard((old_name, new_name))
         return harms.pop() if len(harms) == 1 else "bytes"
+
+
+def _has_same_meanings(old: Enum, new: Enum) -> bool:
+    """Whether each old number keeps its name, apart from a prefix that repeats the enum's."""
+
+    def list_meanings(enum: Enum) -> set[tuple[int, str]]:
+        prefix = to_key(enum.name.rpartition(".")[2])
+        return {(value.number, to_key(value.name).removeprefix(prefix)) for value in enum.values}
+
+    old_values, new_values = ({(value.number, value.name) for value in enum.values} for enum in (old, new))
+    return old_values <= new_values or list_meanings(old) <= list_meanings(new)
 
 
 def _judge_scalars(old: str, new: str) -> Harm | None:
@@ -329,7 +352,7 @@ def _compare_options(label: str, old: Options, new: Options) -> Iterator[Finding
         old_value, new_value = (", ".join(values.get(name, ())) for values in (before, after))
         harm = _judge_constraint(name, old_value, new_value)
         values = f" from {old_value[:80] or 'none'} to {new_value[:80] or 'none'}" if harm != "unknown" else ""
-        yield f"{label} changed in {name[:80]}{values}", harm
+        yield f"{label} changed in {name[:80]}{values}", harm, name
 
 
 def _judge_constraint(name: str, old: str, new: str) -> Harm:
@@ -373,6 +396,7 @@ def _compare_oneof(old: Field, new: Field, old_message: Message, new_message: Me
     """Values are lost if fields that could be set together now exclude each other, or the reverse."""
     if old.oneof == new.oneof:
         return
+    spend(len(old_message.fields) // 10)
     numbers = {field.number for field in old_message.fields} & {field.number for field in new_message.fields}
     before, after = (
         {other.number for other in message.fields if field.oneof and other.oneof == field.oneof}
@@ -386,11 +410,11 @@ def _compare_oneof(old: Field, new: Field, old_message: Message, new_message: Me
         yield what, "missing" if after < before else "bytes"
 
 
-def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
+def _compare_values(old: Enum, new: Enum, *, is_required: bool) -> Iterator[Finding]:
     before, after = ({value.name: value.number for value in enum.values} for enum in (old, new))
     for name, number in before.items():
         if name not in after:
-            yield f"the value {name} was removed", "code"
+            yield f"the value {name} was removed", "refused" if is_required and number not in after.values() else "code"
         elif after[name] != number:
             yield f"{name} is now {after[name]} instead of {number}", "bytes"
     yield from _compare_aliases(old, new)
@@ -402,6 +426,8 @@ def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
     for name, number in after.items():
         if name not in before and any(number in numbers for numbers in old.reserved.ranges):
             yield f"{name} uses the reserved number {number}", "bytes"
+        elif name not in before and is_required and number not in before.values():
+            yield f"the value {name} is new, and a required field has this enum", "unreadable"
         elif name not in before:
             yield f"the value {name} is new", "none"
 

@@ -18,6 +18,11 @@ def judge_as(kind: type | tuple[type, ...], keywords: str) -> dict[str, type | t
     return dict.fromkeys(keywords.split(), kind)
 
 
+def find_extension(key: str) -> str:
+    """Return the extension or directive in a key such as `x-quota of a server`, or "" if the format defines the key."""
+    return key.partition(" of ")[0] if key.lower().startswith(("x-", "@")) else ""
+
+
 def select_rest(part: Mapping[str, Any], judged: Judged) -> dict[str, Any]:
     return {key: value for key, value in part.items() if not isinstance(value, judged.get(key, ())) and has_effect(key)}
 
@@ -39,4 +44,6 @@ def compare_rest(
     """Compare the old and the new version of a part, such as the `request body` of the subject `POST /payments`."""
     old, new = (select_rest(part, judged or {}) for part in parts)
     for key in list_changed_keys(old, new, documents):
-        yield Effect("not_compared", subject, f"{label} changed in {key[:80]}", NO_RULE, reaches)
+        yield Effect(
+            "not_compared", subject, f"{label} changed in {key[:80]}", NO_RULE, reaches, keyword=find_extension(key)
+        )

@@ -1,23 +1,28 @@
 """Compares the JSON Schemas of two documents. Each pair of shared schemas is compared once for each direction."""
 
-import itertools
-from collections import deque
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from .alternatives import Alternatives, may_match, may_overlap, measure_similarity
+from .budget import TOO_COMPLEX, TooComplex, limit_work, spend
 from .constraints import Difference, compare_types, format_types
 from .documents import Document
 from .effects import Direction, Effect, VerdictName, format_list
+from .examples import ExampleFinder, Level, Root
 from .keywords import Inner, KeywordComparer
-from .shapes import Shape, Shapes, TooComplex
+from .reach import Reach
+from .rest import NO_RULE, find_extension
+from .shapes import Shape, Shapes
+from .texts import compare_as_text
 
-MAX_PAIRS = 1_000_000
-"""Inheritance can multiply the pairs. The largest public descriptions have less than a twentieth of this."""
 MAX_TRIAL_DEPTH = 20
-MAX_OVERLAP_TRIALS = 50_000
 MAX_PATH_LENGTH = 300
-TOO_COMPLEX = "The schema has too many combinations"
+PAIR_COST = 12
+"""The steps that comparing two schemas takes, apart from their properties."""
+MAX_EXAMPLE_STEPS = 300_000
+MAX_EXAMPLE_DEPTH = 30
 
 
 @dataclass(eq=False, slots=True)
@@ -32,8 +37,9 @@ class _Pair:
     is_compared: bool = False
     subject: str = ""
     path: str = ""
-    reach: int = 0
-    """One bit for each operation or event that leads here."""
+    root: Root | None = None
+    outer: "tuple[_Pair, str] | None" = None
+    """The pair before it on the shortest way from a root, and the step from there."""
 
 
 class SchemaComparison:
@@ -41,9 +47,9 @@ class SchemaComparison:
 
     def __init__(self, old: Document, new: Document) -> None:
         self.shapes = self._old, self._new = Shapes(old), Shapes(new)
-        self._pairs: dict[tuple[Shape, Shape, Direction, bool], _Pair] = {}
+        self._pairs: dict[tuple[Shape, Shape, Direction, bool, bool], _Pair] = {}
         self._roots: list[_Pair] = []
-        self._bits: dict[str, int] = {}
+        self._roots_by_user: dict[str, list[_Pair]] = {}
         self._trial_depth = 0
         self._safe_pairs: set[_Pair] = set()
 
@@ -54,24 +60,44 @@ class SchemaComparison:
         pair = self._get_pair(self._old.build([old]), self._new.build([new]), direction)
         if not pair.subject:
             _name_pair(pair, subject, f"{label} › " if label else "")
+            pair.root = Root(f"{label} of {subject}" if label else subject, old, new, direction)
         for name in reaches or (subject,):
-            pair.reach |= self._bits.setdefault(name, 1 << len(self._bits))
+            self._roots_by_user.setdefault(name, []).append(pair)
         self._roots.append(pair)
+
+    def has_differences(self) -> bool:
+        return any(pair.differences for pair in self._walk())
 
     def list_effects(self) -> Iterator[Effect]:
         pairs = self._walk()
-        self._spread_reach()
-        names_by_reach: dict[int, tuple[str, ...]] = {}
-        for pair in pairs:
-            if pair.differences and pair.reach not in names_by_reach:
-                names_by_reach[pair.reach] = tuple(name for name, bit in self._bits.items() if pair.reach & bit)
-            for difference in pair.differences:
-                yield _build_effect(pair, difference, names_by_reach[pair.reach])
+        changes = [(pair, difference) for pair in pairs for difference in pair.differences]
+        if not changes:
+            return
+        reach = Reach(self._roots_by_user, lambda pair: [inner_pair for inner_pair, _ in pair.inner])
+        effects = [_build_effect(pair, difference, reach.list_users(pair)) for pair, difference in changes]
+        with suppress(TooComplex), limit_work(MAX_EXAMPLE_STEPS):
+            self._add_examples(changes, effects)
+        yield from effects
+
+    def _add_examples(self, changes: list[tuple[_Pair, Difference]], effects: list[Effect]) -> None:
+        finders: dict[Direction, ExampleFinder] = {}
+        illustrated: set[tuple[str, str]] = set()
+        for index, ((pair, difference), effect) in enumerate(zip(changes, effects, strict=True)):
+            if effect.verdict != "breaking" or (effect.subject, effect.what) in illustrated:
+                continue
+            root, levels = _list_levels(pair)
+            if root is None:
+                continue
+            if root.direction not in finders:
+                finders[root.direction] = ExampleFinder(self._old, self._new, root.direction)
+            if example := finders[root.direction].find(root, levels, difference):
+                effects[index] = replace(effect, example=example)
+                illustrated.add((effect.subject, effect.what))
 
     def _get_pair(self, old: Shape, new: Shape, direction: Direction, *, is_alternative: bool = False) -> _Pair:
-        key = (old, new, direction, is_alternative)
+        key = (old, new, direction, is_alternative, direction.is_text)
         if key not in self._pairs:
-            self._pairs[key] = _Pair(*key)
+            self._pairs[key] = _Pair(old, new, direction, is_alternative)
         return self._pairs[key]
 
     def _walk(self) -> list[_Pair]:
@@ -83,21 +109,9 @@ class SchemaComparison:
                 if not inner_pair.subject:
                     subject, path = (inner.owner, "") if inner.owner else (pair.subject, pair.path)
                     _name_pair(inner_pair, subject, _join(path, inner.step))
+                    inner_pair.outer = pair, inner.step
                     pairs.append(inner_pair)
         return pairs
-
-    def _spread_reach(self) -> None:
-        pending = deque(dict.fromkeys(self._roots))
-        waiting = set(pending)
-        while pending:
-            pair = pending.popleft()
-            waiting.discard(pair)
-            for inner_pair, _ in pair.inner:
-                if pair.reach & ~inner_pair.reach:
-                    inner_pair.reach |= pair.reach
-                    if inner_pair not in waiting:
-                        waiting.add(inner_pair)
-                        pending.append(inner_pair)
 
     def _compare(self, pair: _Pair) -> None:
         if pair.is_compared:
@@ -119,17 +133,22 @@ class SchemaComparison:
 
     def _list_findings(self, pair: _Pair) -> Iterator[Difference | Inner]:
         old, new = pair.old, pair.new
-        if len(self._pairs) > MAX_PAIRS:
-            raise TooComplex
+        spend(PAIR_COST + len(old.properties) + len(old.values or ()))
         if {self._old.document.is_modern, self._new.document.is_modern} == {True, False}:
             for keyword in sorted(old.version_dependent_keywords & new.version_dependent_keywords):
                 yield Difference(f"still has {keyword}", unknown="One of the two versions of the format ignores it")
         before, after = _list_broken_references(self._old, old), _list_broken_references(self._new, new)
         if before != after:
             yield Difference(f"refers to {format_list(sorted(before ^ after))}", unknown="The target is missing")
+        elif (
+            pair.direction.is_text
+            and not pair.is_alternative
+            and (findings := compare_as_text(old, new, self.shapes, pair.direction))
+        ):
+            yield from findings
         elif pair.is_alternative or not (old.is_choice or new.is_choice):
             if not pair.is_alternative:
-                yield from compare_types([old], [new])
+                yield from compare_types([old], [new], pair.direction)
             yield from KeywordComparer(self._old, self._new, pair.direction).compare(old, new)
         else:
             yield from self._compare_alternatives(pair)
@@ -138,14 +157,16 @@ class SchemaComparison:
         """Find for each alternative that is written one that reads it."""
         before, after = self._old.list_alternatives(pair.old), self._new.list_alternatives(pair.new)
         old_types, new_types = (frozenset[str]().union(*(form.types for form in forms)) for forms in (before, after))
-        yield from compare_types(before, after)
+        yield from compare_types(before, after, pair.direction)
         is_new_reader = pair.direction.is_new_reader
         writers, readers = (before, after) if is_new_reader else (after, before)
+        writer_shapes, reader_shapes = self.shapes if is_new_reader else self.shapes[::-1]
+        alternatives = Alternatives(readers, reader_shapes)
         writer_names = {writer.name for writer in writers} - {""}
         matches: dict[tuple[Shape, Shape], None] = {}
         for writer in writers:
             for kind in sorted(writer.types & old_types & new_types - {"null"}):
-                candidates = [reader for reader in readers if kind in reader.types]
+                candidates = alternatives.list_likely(writer, kind, writer_shapes)
                 reader = self._choose_reader(writer, candidates, writer_names, pair.direction)
                 if reader is None:
                     yield _describe_alternative(writer, is_new=not is_new_reader)
@@ -158,28 +179,29 @@ class SchemaComparison:
             if reader not in matched and reader.types & old_types & new_types - {"null"}:
                 yield _describe_alternative(reader, is_new=is_new_reader)
         was_exclusive, is_exclusive = ("oneOf" in shape.keywords for shape in (pair.old, pair.new))
-        if pair.old.is_choice and pair.new.is_choice and was_exclusive != is_exclusive and _may_overlap(after):
+        if pair.old.is_choice and pair.new.is_choice and was_exclusive != is_exclusive and may_overlap(after):
             what = "must now match exactly one alternative" if is_exclusive else "can now match several alternatives"
             yield Difference(what, is_exclusive, was_exclusive)
         elif is_new_reader and is_exclusive and "discriminator" not in pair.new.keywords:
-            yield from self._find_new_overlap(list(matches), readers, pair.direction)
+            yield from self._find_new_overlap(list(matches), alternatives, pair.direction)
 
     def _find_new_overlap(
-        self, matches: list[tuple[Shape, Shape]], readers: list[Shape], direction: Direction
+        self, matches: list[tuple[Shape, Shape]], readers: Alternatives, direction: Direction
     ) -> Iterator[Difference]:
         """`oneOf` refuses a value that a new or changed alternative now matches as well."""
         origins = {reader: writer for writer, reader in matches}
-        changed = [form for form in readers if form not in origins or origins[form].parts[:1] != form.parts[:1]]
-        if len(matches) * len(changed) > MAX_OVERLAP_TRIALS:
-            raise TooComplex
-        for (writer, reader), other in itertools.product(matches, changed):
-            if other is reader or not _may_match(writer, other, self._old, self._new):
+        changed = {form for form in readers.forms if form not in origins or origins[form].parts[:1] != form.parts[:1]}
+        if not changed:
+            return
+        trials = ((*match, other) for match in matches for other in readers.list_possible(match[0], self._old))
+        for writer, reader, other in trials:
+            if other is reader or other not in changed or not may_match(writer, other, self._old, self._new):
                 continue
-            if other in origins and _may_match(writer, origins[other], self._old, self._old):
+            if other in origins and may_match(writer, origins[other], self._old, self._old):
                 continue
             # Alternatives that overlapped before are often meant as anyOf.
             others = (form for form, _ in matches if form is not writer)
-            was_exact = not any(_may_match(writer, form, self._old, self._old) for form in others)
+            was_exact = not any(may_match(writer, form, self._old, self._old) for form in others)
             if was_exact and self._is_safe(self._get_pair(writer, other, direction, is_alternative=True)):
                 yield Difference("now matches more than one alternative of oneOf", narrows=True)
             else:
@@ -191,7 +213,7 @@ class SchemaComparison:
     ) -> Shape | None:
         """Prefer the same name, then any that reads all values, then the most similar one without another partner."""
         named = [reader for reader in candidates if writer.name and reader.name == writer.name]
-        candidates = sorted(named or candidates, key=lambda reader: -_measure_similarity(writer, reader))
+        candidates = sorted(named or candidates, key=lambda reader: -measure_similarity(writer, reader))
         free = named or [reader for reader in candidates if reader.name not in writer_names]
         if writer.name:
             candidates = free
@@ -201,7 +223,7 @@ class SchemaComparison:
             old, new = (writer, reader) if direction.is_new_reader else (reader, writer)
             if self._is_safe(self._get_pair(old, new, direction, is_alternative=True)):
                 return reader
-        return next((reader for reader in candidates if reader in free), None)
+        return next(filter(set(free).__contains__, candidates), None)
 
     def _is_safe(self, start: _Pair) -> bool:
         if self._trial_depth == MAX_TRIAL_DEPTH:
@@ -210,6 +232,7 @@ class SchemaComparison:
         try:
             pairs, seen = [start], {start}
             for pair in pairs:
+                spend()
                 self._compare(pair)
                 if any(difference.unknown or difference.breaks(pair.direction) for difference in pair.differences):
                     return False
@@ -222,55 +245,26 @@ class SchemaComparison:
         return True
 
 
+def _list_levels(pair: _Pair) -> tuple[Root | None, list[Level]]:
+    levels = [Level(pair.old, pair.new)]
+    while pair.outer and len(levels) < MAX_EXAMPLE_DEPTH:
+        pair, step = pair.outer
+        levels.append(Level(pair.old, pair.new, step))
+    return pair.root, levels
+
+
 def _list_broken_references(shapes: Shapes, shape: Shape) -> set[str]:
     references = map(str, (*shape.get_all("$ref"), *shape.get_all("$dynamicRef")))
     return {reference for reference in references if shapes.document.find_target(reference) is None}
-
-
-def _measure_similarity(writer: Shape, reader: Shape) -> float:
-    if writer.parts[:1] == reader.parts[:1] or (writer.values and writer.values == reader.values):
-        return 3
-    names = writer.properties.keys() | reader.properties.keys()
-    equal = sum(writer.properties.get(name) == reader.properties.get(name) for name in names)
-    shared = len(writer.properties.keys() & reader.properties.keys())
-    return (equal + shared) / (len(names) + 1)
-
-
-def _may_overlap(alternatives: list[Shape]) -> bool:
-    if any("discriminator" in form.keywords for form in alternatives):
-        return False
-    kinds = [kind for form in alternatives for kind in form.types - {"null"}]
-    return len(kinds) > len(set(kinds))
-
-
-def _may_match(writer: Shape, reader: Shape, writers: Shapes, readers: Shapes) -> bool:
-    """Whether a value with only the writer's own fields may be valid for the reader."""
-    if not _may_share_values(writer, reader):
-        return False
-    if "object" not in writer.types & reader.types:
-        return True
-    is_closed = False in reader.get_all("additionalProperties")
-    if is_closed and not writer.required_names <= reader.properties.keys():
-        return False
-    return reader.required_names <= writer.required_names | writer.properties.keys() and all(
-        _may_share_values(
-            writers.build(writer.properties.get(name, [])), readers.build(reader.properties.get(name, []))
-        )
-        for name in writer.required_names | reader.required_names
-    )
-
-
-def _may_share_values(first: Shape, second: Shape) -> bool:
-    if first.values is not None and second.values is not None:
-        return not first.values.keys().isdisjoint(second.values)
-    return bool(first.implied_types & second.implied_types - {"null"})
 
 
 def _describe_alternative(alternative: Shape, *, is_new: bool) -> Difference:
     name = alternative.name or format_types(alternative.types)
     if not alternative.name and alternative.properties:
         name = f"an object with {format_list(alternative.properties, 3)}"
-    return Difference(f"can now also be {name}" if is_new else f"can no longer be {name}", not is_new, is_new)
+    return Difference(
+        f"can now also be {name}" if is_new else f"can no longer be {name}", not is_new, is_new, alternative=alternative
+    )
 
 
 def _name_pair(pair: _Pair, subject: str, path: str) -> None:
@@ -293,4 +287,6 @@ def _build_effect(pair: _Pair, difference: Difference, reaches: tuple[str, ...])
     if difference.breaks(pair.direction):
         reason = difference.reason or pair.direction.reason
         return replace(effect, verdict="breaking", reason=reason, mode=pair.direction.mode)
+    if difference.unknown == NO_RULE:
+        return replace(effect, keyword=find_extension(difference.keywords[0]))
     return effect

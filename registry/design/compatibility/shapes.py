@@ -5,6 +5,7 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import unquote
 
+from .budget import TooComplex, spend
 from .documents import Document, as_dict, as_list, has_effect, to_json
 
 TYPES = frozenset({"string", "number", "integer", "boolean", "null", "array", "object"})
@@ -23,10 +24,6 @@ _COMPOSITION = frozenset({"$ref", "$dynamicRef", "allOf"})
 _JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
 
 Part = dict[str, Any]
-
-
-class TooComplex(Exception):
-    """A schema has more alternatives than are compared."""
 
 
 class Shape:
@@ -161,11 +158,20 @@ class Shapes:
         """Return the references of the shared schemas that include a shape with a discriminator, by their names."""
         parent = self._shapes_with_discriminator.get(shape.name, ("", shape))[1]
         part_ids = set(map(id, parent.parts))
+        candidates = min((self._names_by_part.get(key, []) for key in part_ids), key=len, default=list[str]())
+        spend(len(candidates))
+        subtypes = {name: self._shapes_with_discriminator[name] for name in candidates}
         return {
-            name: reference
-            for name, (reference, other) in self._shapes_with_discriminator.items()
-            if part_ids < set(map(id, other.parts))
+            name: reference for name, (reference, other) in subtypes.items() if part_ids < set(map(id, other.parts))
         }
+
+    @cached_property
+    def _names_by_part(self) -> dict[int, list[str]]:
+        names_by_part: dict[int, list[str]] = {}
+        for name, (_, shape) in self._shapes_with_discriminator.items():
+            for part in shape.parts:
+                names_by_part.setdefault(id(part), []).append(name)
+        return names_by_part
 
     @cached_property
     def _shapes_with_discriminator(self) -> dict[str, tuple[str, Shape]]:
@@ -181,6 +187,7 @@ class Shapes:
     def _intern(self, parts: Iterable[Part], name: str) -> Shape:
         by_id = {id(part): part for part in parts}
         key = tuple(by_id)
+        spend(len(key))
         if key not in self._by_parts:
             self._by_parts[key] = Shape(tuple(by_id.values()), name if by_id else "")
         return self._by_parts[key]

@@ -11,7 +11,6 @@ from ..compatibility.effects import EVENT, RESPONSE, Direction
 from ..compatibility.graphql import GraphqlApi
 from ..compatibility.messages import Channel, Message, MessageApi, Payload
 from ..compatibility.protobuf import ProtoApi
-from ..compatibility.schemas import SchemaComparison
 from ..definitions import graphql, proto, schemas
 from ..record.events import Event
 
@@ -61,9 +60,7 @@ class SourceComparer:
         elif (effects := _compare_schemas(old, new, directions, has_label=bool(label))) is None:
             yield Effect("not_compared", subject, f"{schema} changed", INVALID, (subject,))
         else:
-            for effect in effects:
-                what = effect.what.replace(_LABEL, label)
-                yield replace(effect, subject=effect.subject.replace(_SUBJECT, subject), what=what, reaches=(subject,))
+            yield from (_fill_in_names(effect, subject, label) for effect in effects)
 
     def compare_event(self, old: Event, new: Event, field: str) -> Iterator[Effect]:
         """An event in Avro or Protobuf is judged by that schema. Its JSON Schema only documents it."""
@@ -79,6 +76,16 @@ class SourceComparer:
             yield from compatibility.compare(_build_event_api(name, before), _build_event_api(name, after))
 
 
+def _fill_in_names(effect: Effect, subject: str, label: str) -> Effect:
+    def fill_in(text: str) -> str:
+        return text.replace(_SUBJECT, subject).replace(_LABEL, label)
+
+    example = effect.example and effect.example._replace(place=fill_in(effect.example.place))
+    return replace(
+        effect, subject=fill_in(effect.subject), what=fill_in(effect.what), reaches=(subject,), example=example
+    )
+
+
 def _report_too_long(subject: str) -> Effect:
     return Effect("not_compared", subject, "the source changed", "The changed sources are too long together")
 
@@ -91,7 +98,7 @@ def _find_own_payload(event: Event) -> Payload | None:
 
 
 def _build_event_api(name: str, payload: Payload | None) -> MessageApi:
-    return MessageApi(Document({}), [Channel("", "send", {name: Message(name, payload)})])
+    return MessageApi(Document({}), [Channel("", "send", [Message(name, payload, key=name)])])
 
 
 @lru_cache(maxsize=256)
@@ -99,10 +106,8 @@ def _compare_schemas(old: str, new: str, directions: tuple[Direction, ...], *, h
     parsed = schemas.read(old), schemas.read(new)
     if any(schema.problem or not isinstance(schema.value, dict | bool) for schema in parsed):
         return None
-    comparison = SchemaComparison(Document(parsed[0].value), Document(parsed[1].value))
-    for direction in directions:
-        comparison.add(parsed[0].value, parsed[1].value, direction, _SUBJECT, _LABEL if has_label else "")
-    return list(comparison.list_effects())
+    label = _LABEL if has_label else ""
+    return compatibility.compare_schemas(parsed[0].value, parsed[1].value, directions, _SUBJECT, label)
 
 
 @lru_cache(maxsize=32)

@@ -98,7 +98,21 @@ def _convert_operation(original: Operation, source: Source, parent: str = "") ->
         rest | {"query": operation.template.partition("?")[2]},
         is_webhook=bool(operation.name),
         parent=parent,
+        originals=(original.value, *_list_converted_parts(original, source)),
     )
+
+
+def _list_converted_parts(operation: Operation, source: Source) -> Iterator[Any]:
+    """Yield what the rules read only as a copy, and the parameters of the path that the operation replaces."""
+    own_parameters = [as_dict(source.follow(parameter)) for parameter in as_list(operation.value.get("parameters"))]
+    own_names = [(parameter.get("in"), parameter.get("name")) for parameter in own_parameters]
+    for parameter in map(source.follow, as_list(as_dict(operation.item).get("parameters"))):
+        if (as_dict(parameter).get("in"), as_dict(parameter).get("name")) in own_names:
+            yield parameter
+    if "swagger" in source.value:
+        yield from operation.list_parameters(source)
+        for response in map(source.follow, as_dict(source.follow(operation.value.get("responses"))).values()):
+            yield from (response, *as_dict(as_dict(response).get("headers")).values())
 
 
 def _read_security(requirements: Any, source: Source) -> Security:
@@ -121,7 +135,7 @@ def _to_set(names: Any) -> frozenset[str]:
 
 
 def build_event_api(source: Source, payloads: dict[str, Payload]) -> DescribedApi:
-    messages = {name: Message(name, payload) for name, payload in payloads.items()}
+    messages = [Message(name, payload, key=name) for name, payload in payloads.items()]
     return DescribedApi(MessageApi(_build_document(source), [Channel("", "send", messages)]))
 
 
@@ -145,7 +159,7 @@ class MessageApiBuilder:
         channel = Channel(
             address,
             action,
-            {},
+            [],
             self._merge_bindings(value.get("bindings"), operation.get("bindings")),
             list(map(_read_parameter, parameters)),
             list(itertools.chain.from_iterable(map(_list_addresses, servers))),
@@ -160,20 +174,23 @@ class MessageApiBuilder:
         if replace(channel, messages=first.messages) != first:
             first.rest.setdefault("a further operation", []).append([channel.bindings, securities[0], channel.rest])
         directions = ((WEBHOOK if use.sends else REQUEST),) if is_socket else EVENT
+        first.originals.append(value)
+        known_ids = {id(message.original) for message in first.messages}
         for raw, raw_path in use.messages:
-            key, name, message, payload = self._read_message(raw, raw_path, use)
-            first.messages[key] = Message(name, payload, message, directions)
+            message = self._read_message(raw, raw_path, use)
+            if id(message.original) not in known_ids:
+                first.messages.append(replace(message, directions=directions))
 
     def finish(self, selected_addresses: set[str]) -> DescribedApi:
         channels = list(self._channels.values())
         names: dict[bool, set[str]] = {True: set(), False: set()}
         for channel in channels:
-            used = {channel.address, *(message.name for message in channel.messages.values())}
+            used = {channel.address, *(message.name for message in channel.messages)}
             names[channel.address in selected_addresses] |= used
         api = MessageApi(self._document, channels, select_rest(self._source.value, _ASYNCAPI))
         return DescribedApi(api, frozenset(names[False] - names[True]))
 
-    def _read_message(self, raw: Any, raw_path: Path, use: Use) -> tuple[str, str, dict[str, Any], Payload | None]:
+    def _read_message(self, raw: Any, raw_path: Path, use: Use) -> Message:
         target, path = self._source.follow_with_path(raw, raw_path)
         message = {"contentType": self._source.value.get("defaultContentType")} | self._apply_traits(as_dict(target))
         name = self._messages.events.get(path, {}).get("name") or choose_name(message, path, use)
@@ -181,8 +198,8 @@ class MessageApiBuilder:
         message |= _collect_rest("the payload", [holder] if "schemaFormat" in holder else [], _PAYLOAD)
         correlation = self._document.follow(message.get("correlationId"))
         message |= _collect_rest("the correlation ID", [correlation], {"location": str})
-        key = as_text(message.get("name") or message.get("messageId")) or "".join(map(str, path[-1:]))
-        return key, name, message, self._messages.find_payload(message, path)[0]
+        key = path[-1] if path and isinstance(path[-1], str) else None
+        return Message(name, self._messages.find_payload(message, path)[0], message, key=key, original=target)
 
     def _apply_traits(self, value: dict[str, Any]) -> dict[str, Any]:
         layers = [*map(self._document.follow_object, as_list(value.get("traits"))), value]

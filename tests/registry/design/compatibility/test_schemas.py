@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from jsonschema import Draft202012Validator
 
-from registry.design.compatibility import find_worst, schemas
+from registry.design.compatibility import budget, compare_schemas, find_worst
 from registry.design.compatibility.documents import Document
 from registry.design.compatibility.effects import BACKWARD, FORWARD, REQUEST, RESPONSE
 from registry.design.compatibility.schemas import SchemaComparison
@@ -124,8 +124,8 @@ def test_further_overlap_of_alternatives_that_overlapped_before_is_not_compared(
 def test_schema_beyond_the_limits_is_not_compared(monkeypatch):
     combinations = {"allOf": [{"anyOf": [{"required": [f"a{n}"]}, {"required": [f"b{n}"]}]} for n in range(20)]}
     assert find_worst(compare(combinations, combinations, REQUEST)) == "not_compared"
-    monkeypatch.setattr(schemas, "MAX_PAIRS", 1)
-    assert find_worst(compare({"items": TEXT}, {"items": NUMBER}, REQUEST)) == "not_compared"
+    monkeypatch.setattr(budget, "MAX_STEPS", 1)
+    assert find_worst(compare_schemas({"items": TEXT}, {"items": NUMBER}, (REQUEST,), "body", "")) == "not_compared"
 
 
 @pytest.mark.slow
