@@ -73,7 +73,7 @@ def list_effects(old, new, filename):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["openapi", "swagger", "asyncapi-2", "asyncapi-3", "schema"])
+@pytest.mark.parametrize("name", ["openapi", "swagger", "asyncapi-2", "asyncapi-3", "schema", "avro"])
 def test_random_change_to_a_tree_is_listed_or_without_effect(name):
     original = yaml.safe_load((SAMPLES / f"{name}.yaml").read_text())
     chance = random.Random(name)
@@ -113,7 +113,7 @@ def test_random_change_to_a_source_is_listed_or_without_effect(filename, marks):
     assert [(line, text) for text, line in relevant if not list_effects(original, text, filename)] == []
 
 
-@pytest.mark.parametrize("name", ["openapi", "swagger", "asyncapi-2", "asyncapi-3", "schema"])
+@pytest.mark.parametrize("name", ["openapi", "swagger", "asyncapi-2", "asyncapi-3", "schema", "avro"])
 def test_documentation_and_order_are_no_change(name):
     text = (SAMPLES / f"{name}.yaml").read_text()
     reordered = yaml.safe_dump(yaml.safe_load(text.replace("Words", "Other words")), sort_keys=True)
