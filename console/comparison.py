@@ -11,7 +11,7 @@ from console.document.change_list import ListedChange, list_changes
 from console.document.sheet import Sheet
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels
-from registry.services.authoring.verdicts import apply_enum_rule
+from registry.services.authoring.verdicts import apply_own_rules
 
 MAX_CONSEQUENCES = 24
 """The number of consequences shown at first."""
@@ -31,7 +31,7 @@ class Comparison:
     def __init__(self, before: DesignRecord | None, after: DesignRecord, *, verdict: Verdict | None = None) -> None:
         self.changes = compare(before, after)
         self.total = len(self.changes)
-        self.verdict = verdict or apply_enum_rule(judge_records(before, after, changes=self.changes))
+        self.verdict = verdict or apply_own_rules(judge_records(before, after, changes=self.changes))
         self.sheet = Sheet(after, before, self.verdict)
         self._unlisted_effects = () if verdict else self.verdict.definition_effects
 

@@ -148,6 +148,7 @@ urlpatterns = [
     protected_path("set-up/hide/", organisation.hide_steps, "set-up-hide"),
     protected_path("organisation/", organisation.edit, "organisation"),
     protected_path("organisation/review-dates/", reviews.set_review_periods, "review-periods"),
+    protected_path("organisation/keywords/", reviews.mark_keyword, "mark-keyword"),
     protected_path("organisation/logo/", organisation.set_logo, "logo"),
     moved_path("custom-fields/", "organisation#custom-fields", "custom-fields"),
     protected_path("custom-fields/new/", custom_fields.edit, "custom-field-new"),

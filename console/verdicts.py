@@ -4,10 +4,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from registry.design.compatibility import Effect
+from registry.design.compatibility.effects import Example
 
 MAX_OPEN_GROUPS = 8
 MAX_GROUPS = 300
 MAX_LINES = 60
+MAX_KEYWORDS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,7 +17,7 @@ class Group:
     """The changes to one schema, operation or event that affect the same programs in the same way."""
 
     subject: str
-    lines: list[str]
+    lines: list[tuple[str, Example | None]]
     more_lines: int
     reason: str
     reaches: list[str]
@@ -28,6 +30,8 @@ class EffectList:
     folded: list[Group]
     left_out: int
     """The number of changes in the groups that aren't shown."""
+    keywords: list[str]
+    """The extensions and options for which there is no rule."""
 
 
 def build_list(effects: Iterable[Effect]) -> EffectList:
@@ -38,12 +42,13 @@ def build_list(effects: Iterable[Effect]) -> EffectList:
     groups = [_build_group(group_effects) for group_effects in members[:MAX_GROUPS]]
     count = sum(map(len, members))
     left_out = sum(map(len, members[MAX_GROUPS:]))
-    return EffectList(count, groups[:MAX_OPEN_GROUPS], groups[MAX_OPEN_GROUPS:], left_out)
+    keywords = sorted({effect.keyword for group_effects in members for effect in group_effects if effect.keyword})
+    return EffectList(count, groups[:MAX_OPEN_GROUPS], groups[MAX_OPEN_GROUPS:], left_out, keywords[:MAX_KEYWORDS])
 
 
 def _build_group(effects: list[Effect]) -> Group:
     subject = effects[0].subject
     reaches = dict.fromkeys(name for names in dict.fromkeys(effect.reaches for effect in effects) for name in names)
-    lines = [effect.what for effect in effects]
+    lines = [(effect.what, effect.example) for effect in effects]
     others = [] if list(reaches) == [subject] else list(reaches)
     return Group(subject, lines[:MAX_LINES], len(lines[MAX_LINES:]), effects[0].reason, others)

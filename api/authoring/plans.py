@@ -246,7 +246,7 @@ def _serialize_step(step: plans.Step) -> PlanStep:
     if step.file:
         record = step.file.record
         verdict = verdicts.judge_draft(in_force, step.current, record) if step.current else verdict
-        since_newest = verdicts.apply_enum_rule(judge_records(old.record if old else None, record))
+        since_newest = verdicts.apply_own_rules(judge_records(old.record if old else None, record))
         difference = record_responses.serialize_difference(old, record, "file", since_newest)
     return PlanStep.from_attributes(
         step, breaking=verdict.name != "harmless", verdict=verdict.name, findings=findings, difference=difference

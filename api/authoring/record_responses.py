@@ -86,7 +86,16 @@ def serialize_difference(
 
 
 def serialize_effects(effects: list[Effect]) -> list[record_shapes.Effect]:
-    return [record_shapes.Effect.from_attributes(effect, reaches=list(effect.reaches)) for effect in effects]
+    return [
+        record_shapes.Effect.from_attributes(effect, reaches=list(effect.reaches), example=_serialize_example(effect))
+        for effect in effects
+    ]
+
+
+def _serialize_example(effect: Effect) -> record_shapes.BreakingExample | None:
+    if effect.example is None:
+        return None
+    return record_shapes.BreakingExample.from_attributes(effect.example, text=effect.example.json)
 
 
 def serialize_review(row: Review) -> record_shapes.Review:

@@ -330,6 +330,17 @@ class Consequence(Shape):
     """The effect in one sentence."""
 
 
+class BreakingExample(Shape):
+    """A value that one version accepts and the other refuses, as a validator has confirmed."""
+
+    place: str = Field(examples=["request body of POST /payments"])
+    """What the value is."""
+    text: str = Field(examples=['{"cents": 1}'])
+    """The value, written as JSON."""
+    accepted_by: Literal["old", "new"]
+    """The version in which it is valid."""
+
+
 class Effect(Shape):
     """A change to an operation, event or schema, with its verdict."""
 
@@ -343,6 +354,8 @@ class Effect(Shape):
     """Who can fail, or why it was not compared. Empty if it is harmless."""
     reaches: list[str] = Field(examples=[["POST /payments"]])
     """The operations and events that it affects. Empty if it isn't limited to some."""
+    example: BreakingExample | None
+    """Null if the change doesn't break, or if no value was found that shows it."""
 
 
 class Difference(Shape):

@@ -8,6 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
+from console.accounts.session import get_next_page
 from console.authoring import rule_guides
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -65,6 +66,23 @@ def set_review_periods(request: PageRequest) -> HttpResponse:
     organisation.set_review_periods({name: months for name, months in form.cleaned_data.items() if months}, by=by)
     messages.success(request, "Saved. The review dates of all integrations follow these periods.")
     return redirect("approval-rules")
+
+
+def mark_keyword(request: PageRequest) -> HttpResponse:
+    """Ask whether a keyword of a verdict is only documentation, or take the mark back."""
+    by = get_user(request)
+    permissions.require_organisation_editor(by)
+    if organisation.needs_set_up():
+        return redirect("set-up")
+    keyword = request.POST.get("keyword") or request.GET.get("keyword")
+    next_page = get_next_page(request, default="approval-rules")
+    if not keyword:
+        return redirect(next_page)
+    if request.method != "POST":
+        return render(request, "console/set_up/mark_keyword.html", {"keyword": keyword, "next": next_page})
+    organisation.mark_keyword(keyword, is_documentation="unmark" not in request.POST, by=by)
+    messages.success(request, "Saved. This applies to drafts and new reviews.")
+    return redirect(next_page)
 
 
 def _list_minimums(minimums: dict[str, int]) -> list[tuple[str, int]]:

@@ -4,6 +4,7 @@ import functools
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any
+from urllib.parse import urlencode
 
 from django import template
 from django.urls import reverse
@@ -13,6 +14,7 @@ from django.utils.safestring import SafeString, mark_safe
 
 from console import highlight, icons, verdicts, visible_text
 from console.dead_letters import redrive_progress, statuses
+from console.requests import PageRequest
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
 from registry.models import DeadLetter, Integration
@@ -348,6 +350,12 @@ def list_effects(effects: list[Effect] | str, name: str = "") -> verdicts.Effect
     return verdicts.build_list(
         effect for effect in effects if isinstance(effect, Effect) and name in ("", effect.verdict)
     )
+
+
+@register.simple_tag
+def build_mark_query(request: PageRequest, keyword: str) -> str:
+    """Return the query of the link that marks a keyword and leads back to the page in the browser."""
+    return urlencode({"keyword": keyword, "next": request.htmx.current_url_abs_path or request.get_full_path()})
 
 
 @register.filter

@@ -9,6 +9,7 @@ from registry.services.review import threads
 
 register = template.Library()
 register.filter("works_alone", permissions.works_alone)
+register.filter("may_manage_catalog", permissions.may_manage_catalog)
 
 
 @register.simple_tag

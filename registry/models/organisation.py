@@ -31,6 +31,8 @@ class Organisation(models.Model):
     """
     has_open_enums = models.BooleanField(default=False, db_default=False)
     """Whether consumers have to accept values of an enum that they don't know."""
+    documentation_keywords = models.JSONField(default=list, db_default=[])
+    """The extensions, options and directives of API descriptions whose changes are harmless."""
     shows_set_up_list = models.BooleanField(default=False)
     review_months = models.JSONField(default=dict, db_default={})
     """By criticality: after how many months an approval has to be confirmed."""

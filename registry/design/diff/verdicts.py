@@ -1,6 +1,6 @@
 """The verdict on a change, with the effects that it rests on."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
 from ..compatibility.effects import NEW_VALUE, Effect, VerdictName, find_worst, merge
@@ -25,6 +25,8 @@ class Verdict:
     dispute: str = ""
     """Why the author thinks that no consumer breaks."""
     has_open_enums: bool = False
+    documentation_keywords: list[str] = field(default_factory=list)
+    """The changed extensions and options that the organisation has marked as documentation."""
 
     @property
     def name(self) -> VerdictName:
@@ -52,26 +54,42 @@ class Verdict:
 
     @property
     def has_new_values(self) -> bool:
-        return any(
-            effect.reason == NEW_VALUE
-            for effects in (self.effects, *self.described_effects.values())
-            for effect in effects
-        )
+        return any(effect.reason == NEW_VALUE for effect in self._iterate_effects())
+
+    @property
+    def unknown_keywords(self) -> list[str]:
+        """The changed extensions, options and directives for which there is no rule."""
+        keywords = {effect.keyword for effect in self._iterate_effects() if effect.verdict == "not_compared"}
+        return sorted(keywords - {""})
 
     def open_enums(self) -> "Verdict":
         """Return the verdict for consumers that accept unknown values of an enum."""
+        return replace(self._accept(lambda effect: effect.reason == NEW_VALUE), has_open_enums=True)
+
+    def accept_documentation(self, keywords: Collection[str]) -> "Verdict":
+        """Return the verdict if no program reads these keywords. Their changes stay listed, as harmless."""
+        changed = [keyword for keyword in self.unknown_keywords if keyword in keywords]
+        if not changed:
+            return self
+        verdict = self._accept(lambda effect: effect.verdict == "not_compared" and effect.keyword in changed)
+        return replace(verdict, documentation_keywords=changed)
+
+    def _iterate_effects(self) -> Iterator[Effect]:
+        yield from self.effects
+        for effects in self.described_effects.values():
+            yield from effects
+
+    def _accept(self, is_harmless: Callable[[Effect], bool]) -> "Verdict":
+        def accept(effects: list[Effect]) -> list[Effect]:
+            return [effect.to_harmless() if is_harmless(effect) else effect for effect in effects]
+
         return replace(
             self,
-            effects=_accept_new_values(self.effects),
-            by_change={change: _accept_new_values(effects) for change, effects in self.by_change.items()},
-            described_effects={name: _accept_new_values(effects) for name, effects in self.described_effects.items()},
-            unused_effects=_accept_new_values(self.unused_effects),
-            has_open_enums=True,
+            effects=accept(self.effects),
+            by_change={change: accept(effects) for change, effects in self.by_change.items()},
+            described_effects={name: accept(effects) for name, effects in self.described_effects.items()},
+            unused_effects=accept(self.unused_effects),
         )
-
-
-def _accept_new_values(effects: list[Effect]) -> list[Effect]:
-    return [effect.to_harmless() if effect.reason == NEW_VALUE else effect for effect in effects]
 
 
 def judge_records(old: DesignRecord | None, new: DesignRecord, *, changes: Iterable[Change] | None = None) -> Verdict:

@@ -313,6 +313,8 @@ class Review(models.Model):
     is_fully_compared = models.BooleanField(null=True)
     has_open_enums = models.BooleanField(default=False, db_default=False)
     """Whether new values of an enum were harmless when the round was submitted."""
+    documentation_keywords = models.JSONField(default=list, db_default=[])
+    """The changed extensions and options that were marked as documentation when the round was submitted."""
     dispute = models.TextField(blank=True, default="", db_default="")
     """Why the author thinks that the change breaks no consumer, against the verdict."""
     requirement = models.JSONField(default=build_default_requirement)

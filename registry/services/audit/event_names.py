@@ -134,7 +134,7 @@ LABELS: dict[str, str] = {
     "organisation.set_up": "Organisation set up",
     "organisation.changed": "Organisation changed",
     "organisation.review_mode_changed": "Review mode changed",
-    "organisation.rules_changed": "Rule for wording, completeness or enums changed",
+    "organisation.rules_changed": "Rule for wording, completeness or verdicts changed",
     "view.saved": "Shared view saved",
     "view.changed": "Shared view changed",
     "view.deleted": "Shared view deleted",

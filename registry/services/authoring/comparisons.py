@@ -1,12 +1,13 @@
 """Compares stored API descriptions. The comparison with the version before is kept with a description."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from django.core.cache import cache
 
 from registry.design import compatibility
 from registry.design.compatibility import Effect
+from registry.design.compatibility.effects import Example
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import Folder, ImportOptions, Sides
@@ -44,6 +45,8 @@ def load(old: Description, new: Description) -> Comparison | None:
         Effect(verdict, subject, what, reason, reaches[index], mode)
         for verdict, subject, what, reason, index, mode in stored["effects"]
     ]
+    for position, keyword, example in stored.get("details", ()):
+        effects[position] = replace(effects[position], keyword=keyword, example=example and Example(*example))
     return Comparison(effects, stored["unselected"], stored["is_complete"])
 
 
@@ -81,6 +84,12 @@ def _dump(previous: Description, comparison: Comparison) -> dict[str, Any]:
                 effect.mode,
             ]
             for effect in comparison.effects
+        ],
+        # Kept apart, because processes of 0.4.0 read the effects during an upgrade.
+        "details": [
+            [position, _clean(effect.keyword), effect.example and list(map(_clean, effect.example))]
+            for position, effect in enumerate(comparison.effects)
+            if effect.keyword or effect.example
         ],
     }
 

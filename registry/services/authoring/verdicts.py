@@ -15,7 +15,7 @@ from registry.formats.importers import updates
 from registry.models import Description, Organisation, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 
-__all__ = ["Verdict", "apply_enum_rule", "judge", "judge_draft", "judge_import"]
+__all__ = ["Verdict", "apply_own_rules", "judge", "judge_draft", "judge_import"]
 
 _DescriptionChange = tuple[str, Description | None, Description | None]
 """The name, and the old and the new description."""
@@ -36,18 +36,21 @@ def judge(old: Version | None, new: Version, record: DesignRecord | None = None)
     has_ended_unapproved = review is not None and review.state not in (Review.State.OPEN, Review.State.APPROVED)
     verdict = _judge(old.record, record or new.record, changes, review if has_ended_unapproved else None)
     verdict.dispute = review.dispute if review and old.revision.pk == new.revision.based_on_id else ""
-    return apply_enum_rule(verdict, new)
+    return apply_own_rules(verdict, new)
 
 
-def apply_enum_rule(verdict: Verdict, version: Version | None = None) -> Verdict:
-    """A submitted version keeps the rule under which it is signed. Others follow the organisation's setting."""
-    if not verdict.has_new_values:
+def apply_own_rules(verdict: Verdict, version: Version | None = None) -> Verdict:
+    """Apply the organisation's rules on enums and documentation. A submitted version keeps those of its review."""
+    if not verdict.has_new_values and not verdict.unknown_keywords:
         return verdict
     review = version.review if version else None
     if version and not review and version.revision.state != Revision.State.DRAFT:
-        review = version.revision.reviews.order_by("round").only("revision", "has_open_enums").last()
-    is_open = review.has_open_enums if review else Organisation.objects.filter(has_open_enums=True).exists()
-    return verdict.open_enums() if is_open else verdict
+        reviews = version.revision.reviews.only("revision", "has_open_enums", "documentation_keywords")
+        review = reviews.order_by("round").last()
+    rules = review or Organisation.objects.first() or Organisation()
+    if verdict.has_new_values and rules.has_open_enums:
+        verdict = verdict.open_enums()
+    return verdict.accept_documentation(rules.documentation_keywords)
 
 
 def judge_import(draft: Revision, record: DesignRecord, incoming: Iterable[importers.Description]) -> Verdict:
@@ -59,7 +62,7 @@ def judge_import(draft: Revision, record: DesignRecord, incoming: Iterable[impor
             comparison = comparisons.compare(previous, description)
             unsaved = Description(name=description.name, document=description.document, comparison=comparison)
             changes.append((description.name, previous, unsaved))
-    return apply_enum_rule(_judge(draft.record, record, changes))
+    return apply_own_rules(_judge(draft.record, record, changes))
 
 
 def _judge(

@@ -46,6 +46,7 @@ RESTARTED_FIELDS = (
     *("integration", "revision", "submitted_by", "document", "format", "content_hash", "section_hashes"),
     *("change_note", "findings", "justifications", "changed_fields", "is_breaking", "is_fully_compared", "dispute"),
     "has_open_enums",
+    "documentation_keywords",
 )
 """What the new round of a restarted review takes from the old one."""
 

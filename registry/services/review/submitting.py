@@ -115,6 +115,7 @@ def _measure_change(base: Revision | None, revision: Revision, verdict: verdicts
         "is_breaking": bool(verdict.breaking),
         "is_fully_compared": not verdict.not_compared,
         "has_open_enums": verdict.has_open_enums,
+        "documentation_keywords": verdict.documentation_keywords,
     }
 
 

@@ -131,6 +131,22 @@ def set_rules(
 
 
 @transaction.atomic
+def mark_keyword(keyword: str, *, is_documentation: bool, by: Person) -> None:
+    """Say whether an extension, option or directive is only documentation. Open reviews keep their verdict."""
+    permissions.require_organisation_editor(by)
+    validator = Validator()
+    keyword = validator.clean_line("keyword", keyword)
+    validator.raise_if_invalid()
+    organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
+    if (keyword in organisation.documentation_keywords) == is_documentation:
+        return
+    before = {"documentation_keywords": organisation.documentation_keywords}
+    after = {"documentation_keywords": sorted(set(organisation.documentation_keywords) ^ {keyword})}
+    Organisation.objects.update(**after)
+    events.record("organisation.rules_changed", by=by, subject="organisation", data={"before": before, "after": after})
+
+
+@transaction.atomic
 def set_review_periods(months: Mapping[str, int], *, by: Person) -> None:
     """Set after how many months an approval has to be confirmed, by criticality. This moves all review dates."""
     permissions.require_organisation_editor(by)

@@ -6,15 +6,19 @@ import json
 import subprocess
 import sys
 import zipfile
+from html import unescape
 from typing import Any
+from urllib.parse import quote
 
 import pytest
+from django.utils.html import strip_tags
+from integration_registry.records import plans
 
 from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
 from registry.formats.importers import Folder
-from registry.models import Description, Integration, Notice, Organisation, Review, Revision
+from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts
 from registry.services.review import approvals, evidence, reviews, submitting, verification
 from tests import landscape, states
@@ -289,6 +293,50 @@ def test_review_keeps_the_rule_for_enums_under_which_it_was_submitted(judge_sync
 )
 def test_open_enums_only_allow_further_values(old, new, verdict):
     assert judge_bodies([old], [new]).open_enums().name == verdict
+
+
+def test_administrator_marks_an_extension_as_documentation_from_the_verdict(judge_sync, ann, ada, client):
+    changed = edit(edit(API, (*POST, "x-owner"), "Checkout"), (*POST, "x-quota"), 5)
+    assert len(judge_sync(API, changed).not_compared) == 2
+    draft, page = Revision.objects.latest("number"), f"{PAGES}/design/"
+    link = f"/organisation/keywords/?keyword=x-owner&amp;next={quote(page, safe='')}"
+    client.force_login(ann)
+    assert link not in client.get(page).text
+    assert client.post("/organisation/keywords/", {"keyword": "x-owner"}).status_code == 403
+    client.force_login(ada)
+    assert link in client.get(page).text
+    assert "only documentation?" in client.get(link.replace("&amp;", "&")).text
+    marked = client.post("/organisation/keywords/", {"keyword": "x-owner", "next": page}, follow=True)
+    assert "Marked as documentation: x-owner." in marked.text
+    event = Event.objects.get(kind="organisation.rules_changed")
+    assert json.loads(event.data)["after"] == {"documentation_keywords": ["x-owner"]}
+    [remaining] = readiness.assess(draft).verdict.not_compared
+    assert "x-quota" in remaining
+
+    submit(draft, ann)
+    client.post("/organisation/keywords/", {"keyword": "x-owner", "unmark": "1"})
+    client.post("/organisation/keywords/", {"keyword": "x-quota"})
+    assert Organisation.objects.get().documentation_keywords == ["x-quota"]
+    assert verdicts.judge_draft(draft.based_on, Revision.objects.latest("number")).not_compared == [remaining]
+
+
+def test_keyword_of_the_format_cannot_be_marked_as_documentation():
+    verdict = judge_bodies([{"type": "string", "pattern": "a"}], [{"type": "string", "pattern": "b"}])
+    assert verdict.accept_documentation(["pattern", ""]).name == "not_compared"
+
+
+def test_example_of_a_breaking_change_is_in_the_review_the_api_and_the_command_line(
+    judge_sync, ann, client, client_for
+):
+    judge_sync(API, edit(API, (*SCHEMAS, "Money", "properties", "cents", "maximum"), 500))
+    answer = client_for(ann).get("/api/v1/integrations/orders-to-payments/descriptions").json()
+    example = {"place": "request body of POST /payments", "text": '{"cents": 501}', "accepted_by": "old"}
+    assert [effect["example"] for effect in answer["effects"]] == [example]
+    sentence = 'Valid before, refused now (request body of POST /payments): {"cents": 501}'
+    assert f"  {sentence}" in plans.format_examples(answer)
+    submit(Revision.objects.latest("number"), ann)
+    client.force_login(ann)
+    assert sentence in unescape(strip_tags(client.get(f"{PAGES}/review/", follow=True).text))
 
 
 def test_page_says_when_no_other_consumer_uses_what_changed(judge_sync, ann, client):

@@ -122,7 +122,7 @@ def sync(api: Api, args: Namespace) -> int:
     notes = [f"{description['name']}: {note}" for description in result["items"] for note in description["notes"]]
     not_compared = result.get("not_compared", [])
     breaking = [f"Breaking: {change}" for change in result["breaking_changes"] if change not in not_compared]
-    for line in (*notes, *breaking, *not_compared, *_describe_consumers(result)):
+    for line in (*notes, *breaking, *plans.format_examples(result), *not_compared, *_describe_consumers(result)):
         print(reports.printable(line))
     print(f"{api.origin}/integrations/{args.integration}/descriptions/")
     return int(args.fail_on == "breaking" and bool(result["breaking_changes"]))

@@ -28,9 +28,19 @@ def difference(step: Step) -> Iterator[str]:
     if step["action"] != "create":
         for change in step["difference"]["changes"]:
             yield from map(printable, _format_change(change))
+        yield from (f"  {line}" for line in format_examples(step["difference"]))
         yield from (
             printable(f"  Impact: {consequence['sentence']}") for consequence in step["difference"]["consequences"]
         )
+
+
+def format_examples(comparison: dict[str, Any]) -> Iterator[str]:
+    """Yield the values that show breaking changes. Registries up to 0.4.0 send none."""
+    for effect in comparison.get("effects") or ():
+        if example := effect.get("example"):
+            change = "Valid before, refused now" if example["accepted_by"] == "old" else "Valid now, refused before"
+            yield printable(f"Example for {effect['subject']}: {effect['what']}.")
+            yield printable(f"  {change} ({example['place']}): {example['text']}")
 
 
 def plan(steps: list[Step]) -> Iterator[str]:
