@@ -11,6 +11,8 @@ from registry.design import compatibility
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 
+from .examples import measure_examples
+from .growth import measure_growth
 from .histories import HISTORIES
 from .peers import PEERS, Pair
 from .policies import find_policy
@@ -40,6 +42,9 @@ def measure_verdicts(folder: Path, sources: Iterable[tuple[str, str, Callable[[P
     total, policies = Counter[str](), Counter[str]()
     print(f"| format, peer | {' | '.join(COLUMNS)} |\n|{'---|' * (len(COLUMNS) + 1)}")
     for title, repository, read in sources:
+        if not (folder / repository).exists():
+            print(f"not measured: {title}, because {repository} is missing", file=sys.stderr)
+            continue
         counts = Counter[str]()
         for pair in read(folder / repository):
             column, details = classify(pair)
@@ -79,7 +84,13 @@ def main() -> int:
     source.add_argument("folder", nargs="?", type=Path, help="contains the peers' repositories")
     source.add_argument("--history", type=Path, metavar="FOLDER", help="contains the repositories of public APIs")
     source.add_argument("--time", nargs=2, type=Path, metavar=("OLD", "NEW"))
+    source.add_argument("--examples", type=Path, metavar="FOLDER", help="count the examples on the same histories")
+    source.add_argument("--growth", action="store_true", help="compare generated descriptions of two sizes")
     args = parser.parse_args()
+    if args.growth:
+        return int(not measure_growth())
+    if args.examples:
+        return int(not measure_examples(args.examples))
     if args.time:
         return int(not measure_time(args.time))
     histories = [(history.title, history.repository, history.read) for history in HISTORIES]

@@ -117,4 +117,14 @@ HISTORIES = (
         10,
         ask_inspector,
     ),
+    History("Svix, oasdiff", "svix-webhooks", "4fc0cfb8b4", "server/openapi.json", 30, ask_oasdiff),
+    History("Milvus, buf", "milvus-proto", "9810b92418", "proto/milvus.proto", 30, ask_buf, "proto"),
+    History(
+        "Open Collective, graphql-inspector",
+        "opencollective-api",
+        "e3f35f5897",
+        "server/graphql/schemaV1.graphql",
+        30,
+        ask_inspector,
+    ),
 )
