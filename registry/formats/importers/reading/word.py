@@ -110,6 +110,8 @@ class _Writer:
         if name == "hyperlink" and (address := self.targets.get(element.get("id"))):
             address += f"#{element.get('anchor', '')}".removesuffix("#")
             return f'<a href="{escape(address)}">{content}</a>'
+        if name == "fldSimple" and (address := _find_field_link(element.get("instr", ""))):
+            return f'<a href="{escape(address)}">{content}</a>'
         if (kind := name.removesuffix("Reference")) in self.note_numbers and not element.get("type"):
             numbers = self.note_numbers[kind]
             label = f"[{kind} {numbers.setdefault(element.attrib['id'], len(numbers) + 1)}]"
@@ -171,9 +173,18 @@ def _write_field(element: Element) -> str:
         return escape(choices[int(control.get("result", control.get("default", 0)))].attrib["val"])
     if element.find("ffData/checkBox") is not None:
         return "☒" if control.get("checked", control.get("default")) in ON else "☐"
-    if link := re.search(r'(?:https?://|mailto:)[^"\s]+', element.text or ""):
-        return f'<a href="{escape(link[0])}">'
+    if address := _find_field_link(element.text or ""):
+        return f'<a href="{escape(address)}">'
     return "</a>" if element.get("fldCharType") == "end" else ""
+
+
+def _find_field_link(instruction: str) -> str:
+    link = re.search(r'(?:https?://|mailto:)[^"\s]+', instruction)
+    if link is None:
+        return ""
+    if anchor := re.search(r'\\l "([^"]+)"', instruction):
+        return f"{link[0]}#{anchor[1]}"
+    return link[0]
 
 
 def _write_formula(element: Element) -> str:

@@ -316,3 +316,9 @@ def test_what_html_loses_is_listed(page, loss):
 @pytest.mark.large_input
 def test_a_long_numbered_list_is_converted():
     assert convert(b"<ol>" + b"<li>a" * 3_000)[0].endswith("\n3000. a")
+
+
+def test_a_link_in_a_simple_field_keeps_its_address():
+    instruction = r"HYPERLINK &quot;https://example.com/run&quot; \l &quot;top&quot;"
+    content = build_word(paragraph(f'<fldSimple instr="{instruction}">{run("Runbook")}</fldSimple>'))
+    assert Folder.from_upload(content, "a.docx").decode("a.docx").strip() == "[Runbook](https://example.com/run#top)"
