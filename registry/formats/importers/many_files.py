@@ -15,7 +15,7 @@ from .coercion import make_unique, to_slug, to_system_name
 from .documents.design_document import MARKDOWN
 from .formats import detect_importer
 from .one_file import IMPORTERS, read, report_hidden_characters
-from .reading.conversion import PAGE_ENDINGS, convert
+from .reading.conversion import ARCHIVE_ENDINGS, PAGE_ENDINGS, STORAGE_ENDINGS, convert
 from .reading.files import MAX_FILE_SIZE, refuse
 from .reading.folders import Folder, MainFile, get_stem, in_file
 from .report import MAX_GROUPS, MAX_NOTES
@@ -48,6 +48,9 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
 
 def _classify_files(folder: Folder) -> Iterator[tuple[str, int]]:
     yield from ((path, PROSE) for path in sorted(folder.files) if path.lower().endswith((".docx", *PAGE_ENDINGS)))
+    for path in sorted(folder.files):
+        if path.lower().endswith((*ARCHIVE_ENDINGS, *STORAGE_ENDINGS)) and folder.is_converted(path):
+            yield path, PROSE
     for path in sorted(name for name in folder.files if name.lower().endswith(EXTENSIONS)):
         try:
             text = folder.read_text(path)

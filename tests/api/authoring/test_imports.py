@@ -10,6 +10,7 @@ from registry.models import Integration, Person, Upload
 from tests.api.conftest import ClientFactory
 from tests.api.test_hostile import TEXTS
 from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.formats.importers.test_confluence import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.formats.importers.test_hostile import HOSTILE
 
 IMPORT = "/api/v1/import"
@@ -111,3 +112,11 @@ def test_hostile_files_are_read_or_refused_without_hanging(ann: Person, client_f
     assert response.status_code in (200, 400, 413), response.content[:500]
     if response.status_code == 400:
         assert all(error["detail"] and error["fix"] for error in response.json()["errors"])
+
+
+@pytest.mark.parametrize(
+    ("name", "content"), [("page.doc", EXPORTED_PAGE), ("page.xml", STORED_PAGE)], ids=["Word", "storage"]
+)
+def test_a_page_of_confluence_is_converted(ann: Person, client_for: ClientFactory, name: str, content: Any) -> None:
+    response = client_for(ann).post(f"{IMPORT}?filename={name}", content, content_type=BINARY)
+    assert [note["text"] for note in response.json()["document"]["notes"]] == ["It is LIVE"]

@@ -13,6 +13,7 @@ from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.importing.test_imports import get_current_draft, resubmit, upload_file
 from tests.console.browsing import browse, markup, text
 from tests.registry.formats.importers.documents.test_design_documents import AGREEMENT, build_word
+from tests.registry.formats.importers.test_confluence import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.services.review.test_verification import rewrite_checksums, unpack_bundle
 
 PAGE = "/integrations/orders-to-payments/"
@@ -136,3 +137,13 @@ def test_each_selected_heading_becomes_an_integration_with_the_shared_text(catal
         for row in Integration.objects.all()
     }
     assert titles == {"Lab results": ["Scope", "Lab results"], "Invoices": ["Scope", "Invoices"]}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "content"), [("page.doc", EXPORTED_PAGE), ("page.xml", STORED_PAGE)], ids=["Word", "storage"]
+)
+def test_a_page_of_confluence_becomes_a_draft(catalog, ann, name, content):
+    browser = browse(ann)
+    resubmit(browser, upload_file(browser, content, name), slug="office", create="1")
+    assert [note.text for note in get_current_draft("office").record.notes] == ["It is LIVE"]

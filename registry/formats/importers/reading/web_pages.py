@@ -2,13 +2,17 @@
 
 import re
 import textwrap
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any
 
-from bs4 import BeautifulSoup, Tag
+from bs4 import BeautifulSoup, ParserRejectedMarkup, Tag
+from bs4.dammit import UnicodeDammit
 from markdownify import MarkdownConverter
 
 from registry.formats.html_tables import list_rows, read_number
 
+from . import confluence
 from .files import refuse
 from .notation import decode_symbols, format_formula, format_number
 
@@ -35,21 +39,38 @@ _CHANGED = re.compile("⟦(?:.{0,200}?⟧(?![,⟧])|.{0,200})")
 _LANGUAGE = re.compile(r"(?:language-|lang-|brush: ?)(\w+)|\b(mermaid)\b")
 
 
-def convert_html(source: str | bytes) -> tuple[str, list[str]]:
-    """Return the page without its scripts and menus, and a sentence for each loss. Raises InvalidRecord."""
+def convert_stored_page(content: bytes) -> tuple[str, list[str]]:
+    """Convert the storage format of Confluence. Raises InvalidRecord."""
+    markup = UnicodeDammit(content, ["utf-8", "windows-1252"]).unicode_markup or ""
+    with _refuse_unreadable(markup):
+        page, losses = confluence.convert_storage(markup)
+    return convert_html(page, losses)
+
+
+@contextmanager
+def _refuse_unreadable(source: str | bytes) -> Iterator[None]:
     if (source.count(b"<") if isinstance(source, bytes) else source.count("<")) > 2 * MAX_ELEMENTS:
         refuse(f"has more than {MAX_ELEMENTS:,} elements", "Split the document.")
     try:
+        yield
+    except RecursionError:
+        refuse("has elements that are nested too deeply", "Copy the text of the page, and paste it.")
+    except ParserRejectedMarkup:
+        refuse("is a page that is damaged", "Copy the text of the page, and paste it.")
+
+
+def convert_html(source: str | bytes, earlier_losses: Sequence[str] = ()) -> tuple[str, list[str]]:
+    """Return the page without its scripts and menus, and a sentence for each loss. Raises InvalidRecord."""
+    with _refuse_unreadable(source):
         # lxml supplies end tags that HTML lets authors omit. Without huge_tree, it would cut off large pictures.
         page = BeautifulSoup(source, "lxml", huge_tree=True)
         title = " ".join(page.title.get_text().split()) if page.title else ""
+        confluence.simplify_export(page)
         converter = _Converter(page)
         text = converter.convert_soup(page).replace("\r", "").replace("\x00", "")
-    except RecursionError:
-        refuse("has elements that are nested too deeply", "Copy the text of the page, and paste it.")
     symbols = [f"A symbol is not recognized: “{place}”" for place in re.findall("[\ufffd\ue000-\uf8ff].{0,40}", text)]
     formulas = [f"A formula has no plain spelling, and is changed: “{part}”" for part in _CHANGED.findall(text)]
-    losses = list(dict.fromkeys(converter.losses + symbols + formulas))
+    losses = list(dict.fromkeys([*earlier_losses, *converter.losses, *symbols, *formulas]))
     losses[MAX_LOSSES:] = ["Further losses are not listed."] if len(losses) > MAX_LOSSES else []
     return f"# {title}\n\n{text}" if title and not page.h1 else text, losses
 
