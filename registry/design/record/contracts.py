@@ -214,6 +214,8 @@ class Frame(Part):
     """The frame's name."""
     sent_by: Literal["consumer", "provider"] | None = optional_field("provider")
     """The side that sends it."""
+    channel: Line | None = optional_field("/vehicles/{vehicleId}")
+    """The path below the base URL, or the destination, on which it is sent."""
     body_schema: Code | None = optional_field('{"type": "object"}', widget="code", language="json")
     """The frame's JSON Schema."""
     example: Code | None = optional_field(

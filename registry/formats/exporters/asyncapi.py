@@ -137,13 +137,18 @@ class _AsyncApiBuilder:
             message = {"headers": {"type": "object", "properties": headers}} if headers else {}
             self._add_message(channel, channel, "send", message, None)
             return
-        channel = self.add_channel(contract.name, None, servers=servers)
+        channels: dict[str | None, str] = {}
+        for address in dict.fromkeys([frame.channel for frame in definition.frames] or [None]):
+            if address and ("#" in address or "?" in address):
+                channels[address] = self.add_channel(contract.name, None, servers=servers, description=address)
+            else:
+                channels[address] = self.add_channel(contract.name, address, servers=servers)
         for frame in definition.frames:
             name = to_identifier(frame.name)
             payload = frame.body_schema and self.schemas.build_reference(frame.body_schema, name)
             action = {"provider": "send", "consumer": "receive", None: ""}[frame.sent_by]
             self._add_message(
-                channel,
+                channels[frame.channel],
                 name,
                 action,
                 drop_empty(name=frame.name, payload=payload),

@@ -111,7 +111,10 @@ def _write_definition(definition: Definition) -> Iterator[str]:
     yield from write_fence("proto", definition.proto, "Service definition")
     yield from write_fence("graphql", definition.graphql, "GraphQL schema")
     for frame in definition.frames:
-        yield f"**Frame {escape(frame.name)}**, sent by the {escape(frame.sent_by)}"
+        caption = f"**Frame {escape(frame.name)}**, sent by the {escape(frame.sent_by)}"
+        if frame.channel:
+            caption += f", on the channel {escape(frame.channel)}"
+        yield caption
         yield from write_fence("json", frame.body_schema, "Schema")
         yield from write_fence("json", frame.example, "Example")
     elsewhere = ("proto", "graphql", "frames", "message_headers", "columns")

@@ -148,6 +148,8 @@ class _Writer:
         yield from map(build_code, filter(None, (definition.proto, definition.graphql)))
         for frame in definition.frames:
             caption = f"Frame {frame.name or ''}" + (f", sent by the {frame.sent_by}" if frame.sent_by else "")
+            if frame.channel:
+                caption += f", on the channel {frame.channel}"
             blocks = list(self.bodies.write(caption, contract.name or "", frame.body_schema, frame.example))
             yield from blocks or [build_paragraph(caption)]
 

@@ -447,10 +447,12 @@ class MarkdownReader(DocumentBuilder):
         text = strip_markdown(block.text)
         if self.is_template and (heading := parse_bare_heading(block.line, text)):
             self.read_heading(heading)
-        elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)", block.text):
+        elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)(?:, on the channel (.+))?", block.text):
             self.frame = ExplicitItem({"name": parse_name(frame[1])})
             if frame[2] in ("consumer", "provider"):
                 self.frame["sent_by"] = frame[2]
+            if frame[3]:
+                self.frame["channel"] = strip_markdown(frame[3])
             self.resolve_part("contract.definition").setdefault("frames", []).append(self.frame)
             self.note_taken(block.line, self.get_target(), text)
         elif self._begins_response(block.line, block.text):
