@@ -4,11 +4,15 @@ import itertools
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import Any
 
 from registry.design.definitions import schemas
 from registry.design.definitions.bodies import WITH_JSON, get_body, validate_example
+from registry.design.definitions.envelopes import has_whole_envelope
 from registry.design.record import characters, documents, pointers
-from registry.design.rules.base import iter_places
+from registry.design.record.events import Event
+from registry.design.rules.base import Place, iter_places
+from registry.design.rules.events import check_event_envelope
 
 from .base import Importer, ImportOptions, ImportResult, Note
 from .descriptions.asyncapi import ASYNCAPI
@@ -91,9 +95,24 @@ def _drop_wrong_examples(imported: ImportResult) -> ImportResult:
             body = get_body(place.part)
             if body.schema and body.example is None:
                 schemas.reserve_nodes(body.schema)
-            elif (comparison := validate_example(body)) and comparison.wrong:
+            elif text := _describe_wrong_example(place):
                 pointer = pointers.join(place.pointer, body.example_field)
                 record = documents.replace_value(record, pointer, None)
-                text = f"Example does not match its schema: {comparison.wrong[0][:200]}."
                 notes.append(Note(None, "", pointer, text, "left"))
     return replace(imported, document=documents.dump(record), left_out=(*imported.left_out, *notes))
+
+
+def _describe_wrong_example(place: Place[Any]) -> str:
+    if (comparison := validate_example(get_body(place.part))) and comparison.wrong:
+        return f"Example does not match its schema: {comparison.wrong[0][:200]}."
+    # Without a schema, the example is all that is known of the event.
+    event = place.part
+    if not (isinstance(event, Event) and event.data_schema and event.example and has_whole_envelope(event)):
+        return ""
+    for finding in check_event_envelope(place):
+        return f"Example is not a valid CloudEvent: {finding[1]}"
+    envelope = schemas.read(event.example).value
+    for field in ("type", "source"):
+        if getattr(event, field) not in (None, envelope.get(field)):
+            return f"Example has another {field} than its event."
+    return ""

@@ -4,6 +4,7 @@ import json
 import posixpath
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
+from typing import Any
 
 from django.db import transaction
 from django.utils import timezone
@@ -29,7 +30,8 @@ EXTENSIONS = {"proto": "proto", "graphql": "graphql"}
 def save(draft: Revision, incoming: importers.Description, *, by: Person, conflicts: Sequence[str] = ()) -> bool:
     """Keep a description with a draft, in place of the one with the same name. Return whether it differs."""
     locked_draft = _lock_draft(draft, by=by)
-    if is_same(Description.objects.for_revision(locked_draft).filter(name=incoming.name).first(), incoming):
+    stored = Description.objects.for_revision(locked_draft).filter(name=incoming.name).first()
+    if stored and is_same(stored, incoming) and not _is_read_differently(stored, incoming):
         return False
     _delete(locked_draft, incoming.name)
     previous = Description.objects.for_revision(locked_draft).filter(name=incoming.name).first()
@@ -90,6 +92,21 @@ def remove(draft: Revision, name: str, *, by: Person) -> None:
 def is_same(stored: Description | None, incoming: importers.Description) -> bool:
     """Whether the same files were imported with the same selection."""
     return stored is not None and stored.options.get("fingerprint") == _compute_fingerprint(incoming)
+
+
+def _is_read_differently(stored: Description, incoming: importers.Description) -> bool:
+    """Whether an earlier release read other values from the same files, with the same answers.
+
+    The description is then saved again, so that the verdict doesn't take the corrections for edits.
+    """
+    options = comparisons.get_import_options(stored)
+    has_same_answers = (options.sides, options.domain) == (incoming.options.sides, incoming.options.domain)
+    return has_same_answers and _drop_base_urls(stored.document) != _drop_base_urls(incoming.document)
+
+
+def _drop_base_urls(document: dict[str, Any]) -> dict[str, Any]:
+    """The preview fits them to the catalog and the draft, so they differ from one import to the next."""
+    return document | {"contracts": [contract | {"base_urls": None} for contract in document.get("contracts", [])]}
 
 
 def _compute_fingerprint(description: importers.Description) -> str:

@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from registry.design.definitions import routing
 from registry.design.record.base import MAX_LIST_LENGTH
-from registry.design.record.contracts import ExchangeType
+from registry.design.record.contracts import Definition, ExchangeType
 
 from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import (
@@ -20,13 +21,13 @@ from ..coercion import (
     to_line,
     to_slug,
     to_system_name,
-    to_url,
 )
 from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.linking import read_linked_source
 from ..reading.source import Source
 from ..reference.asyncapi import iter_entries
 from .bindings import get_consumer_group, read_channel_facts
+from .credentials import Credentials, Demand
 from .interfaces import MessageApiBuilder
 from .messages import Messages, Use
 from .purpose import extract_purpose
@@ -34,18 +35,6 @@ from .schemas import Schemas
 from .servers import Servers, expand_url, read_servers
 
 SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
-AUTHENTICATIONS = {
-    "userPassword": "basic",
-    "plain": "basic",
-    "scramSha256": "basic",
-    "scramSha512": "basic",
-    "apiKey": "api_key",
-    "httpApiKey": "api_key",
-    "X509": "mtls",
-    "mutualTLS": "mtls",
-    "openIdConnect": "bearer_jwt",
-}
-HEADERS = {"basic": "Authorization: Basic <credentials>", "bearer_jwt": "Authorization: Bearer <token>"}
 
 
 @dataclass(slots=True)
@@ -84,6 +73,8 @@ class _AsyncApiReader:
         self.app = options.sides.own or to_system_name(self.info.get("title")) or "application"
         self.topics: dict[str, dict[str, Any]] = {}
         self.frames: dict[str, dict[str, Any]] = {}
+        self.sockets: list[Channel] = []
+        self.contract_servers: set[str] = set()
         self.amqp: list[dict[str, Any]] = []
         self.messages = Messages(self.value, self.app, options, self.schemas, self.report)
 
@@ -183,11 +174,9 @@ class _AsyncApiReader:
                     ("servers", name),
                     f"A topic only states the broker's name, not its address {_get_host(server)[:100]}.",
                 )
-                if server.get("security") and not self.amqp:
-                    path: Path = ("servers", name, "security")
-                    self.report.note_skipped(
-                        path, "Broker credentials are not part of a design record: a topic only names its broker."
-                    )
+            if server.get("security") and name not in self.contract_servers:
+                note = "Broker credentials are not part of a design record: a topic only names its broker."
+                self.report.note_skipped(("servers", name, "security"), note)
 
     # Channels, in the same form for both versions
 
@@ -299,6 +288,17 @@ class _AsyncApiReader:
             )
         if "amqp" in bindings and isinstance(bindings["amqp"], dict):
             self._add_amqp_contract(channel, bindings["amqp"], name)
+        else:
+            self._report_security(channel.uses)
+        self._report_unused_messages(channel)
+
+    def _report_unused_messages(self, channel: Channel) -> None:
+        used_paths: set[Path] = set()
+        for use in channel.uses:
+            used_paths.update(self.source.follow_with_path(*message)[1] for message in use.messages)
+        for raw, path in channel.list_messages():
+            if self.source.follow_with_path(raw, path)[1] not in used_paths:
+                self.report.note_left_out(path, "This message is not imported: no operation sends or receives it.")
 
     def _guess_broker(self, channel: Channel, topic: str) -> str | None:
         """Return the only server, or the host that several servers share."""
@@ -320,9 +320,7 @@ class _AsyncApiReader:
     def _apply_use(self, topic: dict[str, Any], use: Use) -> None:
         if use.sends:
             topic["producer"] = self.app
-        traits = as_list(use.operation.get("traits"))
-        holders = [use.operation, *(as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
-        groups = (get_consumer_group(as_dict(holder.get("bindings"))) for holder in holders)
+        groups = (get_consumer_group(as_dict(holder.get("bindings"))) for holder in self._list_with_traits(use))
         group = next(filter(None, groups), None)
         if not use.sends and (group or self.app) not in topic["consumer_groups"]:
             topic["consumer_groups"].append(group or self.app)
@@ -347,33 +345,51 @@ class _AsyncApiReader:
         sends = any(use.sends for use in channel.uses)
         side = "provider" if sends else "consumer"
         key = channel.address if amqp.get("is") != "queue" else None
+        if key and kind == "topic":
+            key = re.sub(r"(?<![^.])\{[^{}.]*\}(?![^.])", "*", key)
         definition = {"exchange": exchange, "exchange_type": kind, "routing_key": key}
+        self._drop_unfit_routing(definition, channel)
         target = f"contracts[{name}]"
         self.report.note_taken(
             (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
         )
         contract = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
-        self.amqp.append({**contract, "authentication": self.read_authentication(self.get_channel_servers(channel))})
+        self.amqp.append({**contract, "authentication": self.read_authentication(name, [channel])})
+
+    def _drop_unfit_routing(self, definition: dict[str, Any], channel: Channel) -> None:
+        """Every channel has an address, also where the exchange can't use it as a routing key."""
+        for setting in ("routing_key", "exchange_type"):
+            problem = next(routing.find_problems(Definition.model_construct(**definition)), None)
+            if problem and definition[setting]:
+                note = f"The {setting.replace('_', ' ')} {definition[setting]} is not imported. {problem[1]}"
+                self.report.note_left_out((*channel.path, "bindings", "amqp"), note)
+                definition[setting] = None
 
     def add_socket_frames(self, channel: Channel) -> None:
         target = f"contracts[{self.app}]"
         self.report.note_taken(
             channel.path, target, f"{channel.address[:200]}: messages are frames of a WebSocket contract."
         )
+        self.sockets.append(channel)
+        self._report_unused_messages(channel)
+        address = channel.address if self.is_v2 or channel.value.get("address") else None
         for use in channel.uses:
             for raw, path in use.messages:
                 message, message_path = self.messages.resolve_message(raw, path)
                 if message is not None:
-                    self._add_frame(message, message_path, use)
+                    self._add_frame(message, message_path, use, address)
 
-    def _add_frame(self, message: dict[str, Any], path: Path, use: Use) -> None:
+    def _add_frame(self, message: dict[str, Any], path: Path, use: Use, address: str | None) -> None:
         last = next((as_text(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
         base_name = to_slug(message.get("name")) or to_slug(message.get("messageId")) or to_slug(last) or "frame"
         name = make_unique(base_name, set(self.frames))
         schema = self.messages.dump_json_schema(*self.messages.find_payload(message, path))
-        example = next((as_dict(entry).get("payload") for entry in as_list(message.get("examples"))), None)
+        example = self.messages.pick_example(message, path)
+        if as_dict(self.source.follow(message.get("headers"))).get("properties"):
+            self.report.note_skipped((*path, "headers"), "Headers are not part of a frame.")
         self.frames[name] = {
             "name": name,
+            "channel": address,
             # A guess: the file describes the side that answers.
             "sent_by": "provider" if use.sends else "consumer",
             "body_schema": schema,
@@ -390,7 +406,7 @@ class _AsyncApiReader:
             "name": self.app,
             "protocol": "websocket",
             "provider": self.app,
-            "authentication": self.read_authentication(used),
+            "authentication": self.read_authentication(self.app, self.sockets),
             "base_urls": list(self._read_base_urls(used)),
             "definition": {"frames": list(self.frames.values())},
         }
@@ -399,37 +415,47 @@ class _AsyncApiReader:
         as_openapi: Servers = []
         for name, server in servers.items():
             host = as_text(server.get("host")) + as_text(server.get("pathname"))
-            url = re.sub("^ws", "http", as_text(server.get("url")) or f"https://{host}")
+            protocol = as_text(server.get("protocol"))
+            url = expand_url(server | {"url": server.get("url") or host})
+            if "://" not in url:
+                url = f"{protocol}://{url}"
+            url = re.sub("^ws", "http", url)
+            if protocol.startswith("http"):
+                note = "Messages over HTTP become a WebSocket contract: check the protocol."
+                self.report.note_guessed(("servers", name), f"contracts[{self.app}].protocol", note)
             description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
             as_openapi.append((("servers", name), {"url": url, "description": description, "name": name}))
         return read_servers(as_openapi, f"contracts[{self.app}]", self.report)
 
-    def read_authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
-        for name, server in servers.items():
-            for index, raw in enumerate(as_list(server.get("security"))):
-                if self.is_v2:
-                    scheme_name = next(iter(as_dict(raw)), "")
-                    raw = as_dict(as_dict(self.value.get("components")).get("securitySchemes")).get(scheme_name)
-                scheme, path = self.schemas.follow(raw, ("servers", name, "security", index))
-                if authentication := _convert_security_scheme(as_dict(scheme)):
-                    self.report.note_taken(path, "contracts", f"Authentication: {authentication['type']}.")
-                    return authentication
-        return {}
+    def read_authentication(self, contract_name: str, channels: list[Channel]) -> dict[str, Any]:
+        """Read what the servers demand. What operations demand only counts if all of them do."""
+        servers: dict[str, dict[str, Any]] = {}
+        uses: list[Use] = []
+        for channel in channels:
+            servers |= self.get_channel_servers(channel)
+            uses += channel.uses
+        demands = []
+        if any(server.get("security") for server in servers.values()):
+            demands += [Demand("", ("servers", name), server.get("security")) for name, server in servers.items()]
+        if not demands and all(map(self._find_security, uses)):
+            demands += [Demand("", use.path, self._find_security(use)) for use in uses]
+        else:
+            self._report_security(uses)
+        self.contract_servers.update(servers)
+        target = f"contracts[{contract_name}].authentication"
+        return Credentials(self.value, target, self.schemas, self.report).read(demands)
 
+    def _find_security(self, use: Use) -> Any:
+        return next(filter(None, (holder.get("security") for holder in self._list_with_traits(use))), None)
 
-def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
-    kind = as_text(scheme.get("type"))
-    if kind == "http":
-        kind = {"basic": "userPassword"}.get(as_text(scheme.get("scheme")).lower(), "openIdConnect")
-    flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
-    if flow:
-        scopes = list(map(to_line, as_dict(flow.get("scopes") or flow.get("availableScopes"))))
-        return {"type": "oauth2_client_credentials", "scopes": scopes, "token_endpoint": to_url(flow.get("tokenUrl"))}
-    if kind not in AUTHENTICATIONS:
-        return {}
-    auth_type = AUTHENTICATIONS[kind]
-    header = to_line(scheme.get("name")) if auth_type == "api_key" else HEADERS.get(auth_type)
-    return {"type": auth_type, "header": header}
+    def _report_security(self, uses: list[Use]) -> None:
+        for use in filter(self._find_security, uses):
+            note = "The credentials and scopes of this operation are not in the record: add them to the notes."
+            self.report.note_left_out((*use.path, "security"), note)
+
+    def _list_with_traits(self, use: Use) -> list[dict[str, Any]]:
+        traits = as_list(use.operation.get("traits"))
+        return [use.operation, *(as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
 
 
 def _get_host(server: dict[str, Any]) -> str:

@@ -35,17 +35,20 @@ class ErrorResponses:
         self.report = report
         self.meanings: dict[str, Counter[str]] = {}
         self.paths: dict[str, Path] = {}
-        self.codes: dict[str, set[str]] = {}
+        self.codes: dict[str, set[str | None]] = {}
         self.with_retry_after: set[str] = set()
         self.default_path: Path = ()
+        self.body_path: Path = ()
+        """The first error response with a body."""
 
     def add(self, status: str, response: dict[str, Any], path: Path) -> None:
         self.paths.setdefault(status, path)
         self.meanings.setdefault(status, Counter())[to_line(response.get("description")) or ""] += 1
         if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):
             self.with_retry_after.add(status)
-        for media in list(as_dict(response.get("content")).values())[:1]:
-            self.codes.setdefault(status, set()).update(self._find_codes(as_dict(media)))
+        media = next(iter(as_dict(response.get("content")).values()), None)
+        # A response without a code counts too, so that one operation's code isn't stated for all.
+        self.codes.setdefault(status, set()).update(set(self._find_codes(as_dict(media))) or {None})
 
     def _find_codes(self, media: dict[str, Any]) -> Iterator[str]:
         """Yield the provider's own error codes, from examples and from the values that the schema allows."""
@@ -63,6 +66,8 @@ class ErrorResponses:
 
     def iter_rows(self) -> Iterator[dict[str, Any]]:
         """Yield the rows of the error table, with the usual action for each status."""
+        if self.body_path:
+            self.report.note_skipped(self.body_path, "The bodies of errors and their examples stay in the file.")
         for status in sorted(self.paths):
             target = f"{self.at}.errors[{status}]"
             self.report.note_guessed(self.paths[status], target, f"{status}: the usual action for this status.")

@@ -1,7 +1,7 @@
 """Reads retries, rate limits and timeouts from the extensions that common tools add to OpenAPI."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from registry.design.quantities import Quantity, UnclearQuantity
@@ -23,6 +23,16 @@ def find_policy_hints(holder: dict[str, Any]) -> Iterator[tuple[str, list[Hint]]
         reader = next((candidate for pattern, candidate in READERS if re.fullmatch(pattern, key)), None)
         if reader:
             yield name, [hint for hint in reader(value) if hint[2] is not None]
+
+
+def list_common_hints(holders: Iterable[dict[str, Any]]) -> list[Hint]:
+    """Return the settings that all of these operations state alike."""
+    first, *others = [_list_hints(holder) for holder in holders] or [[]]
+    return [hint for hint in first if all(hint in hints for hints in others)]
+
+
+def _list_hints(holder: dict[str, Any]) -> list[Hint]:
+    return [hint for _, hints in find_policy_hints(holder) for hint in hints]
 
 
 def _read_retries(value: Any) -> Iterator[Hint]:

@@ -19,8 +19,9 @@ from .cloudevents import (
     guess_domain,
     has_known_envelope,
 )
-from .schemas import Schemas, find_example_problem
+from .schemas import ONE_EXAMPLE, Schemas, find_example_problem
 
+MAX_SCHEMA_PARTS = 20
 MAX_EXAMPLES = 60
 """The maximum number of events with a generated example, because validating the examples takes time."""
 
@@ -53,6 +54,7 @@ class Messages:
         self.schemas = schemas
         self.report = report
         self.events: dict[Path, dict[str, Any]] = {}
+        self.topic_names: dict[Path, dict[str, None]] = {}
         self.names: set[str] = set()
         self.payloads: dict[str, Any] = {}
 
@@ -64,7 +66,7 @@ class Messages:
         for trait in as_list(message.get("traits")):
             added = as_dict(self.schemas.follow(trait, (*message_path, "traits"))[0])
             headers = as_dict(self.schemas.follow(added.get("headers"), message_path)[0])
-            own_headers = as_dict(message.get("headers"))
+            own_headers = as_dict(self.schemas.follow(message.get("headers"), message_path)[0])
             properties = as_dict(headers.get("properties")) | as_dict(own_headers.get("properties"))
             message = added | message | {"headers": headers | own_headers | {"properties": properties}}
         return message, message_path
@@ -74,6 +76,7 @@ class Messages:
         if path not in self.events:
             self.events[path] = self._build_event(message, path, use) | {"topic": topic["name"]}
         event = self.events[path]
+        self.topic_names.setdefault(path, {})[topic["name"]] = None
         if event["topic"] != topic["name"]:
             # An event can't name several topics.
             event["topic"] = None
@@ -99,31 +102,63 @@ class Messages:
         self.report.note_taken(path, f"events[{name}]", f"Message {name[:100]}")
         payload, payload_path = self.find_payload(message, path)
         is_json = payload is not None and payload.language == "JSON Schema"
-        headers = as_dict(self.schemas.follow(message.get("headers"), (*path, "headers"))[0])
-        attributes = as_dict(as_dict(payload.schema).get("properties")) if payload and is_json else {}
+        headers = self._collect_properties(message.get("headers"), (*path, "headers"))
+        attributes = self._collect_properties(payload.schema, payload_path) if payload and is_json else {}
         is_structured = "specversion" in attributes and "type" in attributes
         if is_structured:
-            event |= self._read_envelope(attributes, (*payload_path, "properties"), message, path)
+            event |= self._read_envelope(attributes, (*payload_path, "properties"))
         elif payload is not None:
             event |= self._read_payload(payload, payload_path)
         media_type = to_line(message.get("contentType") or self.value.get("defaultContentType")) or ""
         if media_type != "application/json" and "cloudevents" not in media_type:
             event["media_type"] = media_type
-        header_schemas = {
-            re.sub("^ce[-_]", "", header): value for header, value in as_dict(headers.get("properties")).items()
-        }
+        header_schemas = {re.sub("^(?:ce[-_]|cloudEvents[:_])", "", header): value for header, value in headers.items()}
         if "specversion" in header_schemas:
             event |= self._read_attributes(header_schemas)
+            note = (
+                "The CloudEvents attributes are sent as headers. The record shows them as an envelope around the data."
+            )
+            self.report.note_guessed((*path, "headers"), f"events[{name}].envelope", note)
         elif header_schemas:
             self.report.note_skipped(
                 (*path, "headers"), f"Headers are not part of an event: {to_line(', '.join(header_schemas))}."
             )
         if not (is_structured or "specversion" in header_schemas or "cloudevents" in media_type):
             event["envelope"] = "none"
-        if payload is None or is_json or event.get("data_schema"):
-            examples = map(extract_payload, as_list(message.get("examples")))
-            self.payloads[name] = next((example for example in examples if example is not None), None)
+        example = self.pick_example(message, path)
+        if "specversion" in as_dict(example) and (is_structured or "cloudevents" in media_type):
+            event["example"] = self.schemas.dump_value(example, (*path, "examples"), "example")
+            event |= {field: event.get(field) or to_line(example.get(field)) for field in ("type", "source")}
+        elif payload is None or is_json or event.get("data_schema"):
+            self.payloads[name] = as_dict(example).get("data", example) if is_structured else example
+        elif example is not None:
+            self.report.note_left_out((*path, "examples"), "The example is not imported: the payload is not JSON.")
         return event
+
+    def pick_example(self, message: dict[str, Any], path: Path) -> Any:
+        """Return the payload of the first example, or None."""
+        examples_path = (*path, "examples")
+        examples = [self.schemas.follow(raw, examples_path)[0] for raw in as_list(message.get("examples"))]
+        if len(examples) > 1:
+            self.report.note_skipped(examples_path, ONE_EXAMPLE)
+        return next((payload for payload in map(extract_payload, examples) if payload is not None), None)
+
+    def _collect_properties(self, schema: Any, path: Path) -> dict[str, Any]:
+        """Include those of `allOf`, by which files extend a common envelope. The more specific keywords win."""
+        properties: dict[str, Any] = {}
+        waiting = [schema]
+        for _ in range(MAX_SCHEMA_PARTS):
+            if not waiting:
+                break
+            part = as_dict(self.schemas.follow(waiting.pop(), path)[0])
+            waiting += as_list(part.get("allOf"))
+            for name, raw in as_dict(part.get("properties")).items():
+                if name in properties:
+                    general, specific = (self.schemas.follow(side, path)[0] for side in (raw, properties[name]))
+                    properties[name] = as_dict(general) | as_dict(specific)
+                else:
+                    properties[name] = raw
+        return properties
 
     def find_payload(self, message: dict[str, Any], path: Path) -> tuple[Payload | None, Path]:
         """Return the schema of the payload with its language, and its location."""
@@ -171,9 +206,7 @@ class Messages:
             fields["avro_schema"] = self.schemas.dump_value(payload.schema, path, "Avro schema")
         return fields
 
-    def _read_envelope(
-        self, attributes: dict[str, Any], attributes_path: Path, message: dict[str, Any], path: Path
-    ) -> dict[str, Any]:
+    def _read_envelope(self, attributes: dict[str, Any], attributes_path: Path) -> dict[str, Any]:
         """Read a message whose payload is a CloudEvents envelope."""
         event = self._read_attributes(attributes)
         if "data" in attributes:
@@ -181,10 +214,6 @@ class Messages:
         self.report.note_taken(
             attributes_path, "events", "A CloudEvents envelope: its attributes and data were separated."
         )
-        for index, example in enumerate(as_list(message.get("examples"))[:1]):
-            payload = as_dict(example).get("payload")
-            if "specversion" in as_dict(payload):
-                event["example"] = self.schemas.dump_value(payload, (*path, "examples", index), "example")
         return event
 
     def _read_attributes(self, attributes: dict[str, Any]) -> dict[str, Any]:
@@ -199,6 +228,10 @@ class Messages:
             is_publisher = "published_by" in event
             publisher = self.app if is_publisher else self.options.sides.other
             pointer = f"events[{event['name']}]"
+            if event["topic"] is None:
+                topics = to_line(", ".join(self.topic_names[path]), 2_000)
+                note = f"{event['name']} names no topic, because it is sent on several: {topics}."
+                self.report.note_left_out(path, note, f"{pointer}.topic")
             if not event.get("type") and (guessed_type := build_event_type(domain, publisher, event["name"])):
                 event["type"] = guessed_type
                 self.report.note_guessed(
@@ -210,7 +243,8 @@ class Messages:
             if not event.get("source") and source:
                 event["source"] = source
                 self.report.note_guessed(path, f"{pointer}.source", f"CloudEvents source {source[:200]}.")
-            if not event.get("example") and count < MAX_EXAMPLES:
+            has_own_example = self.payloads.get(event["name"]) is not None
+            if not event.get("example") and (has_own_example or count < MAX_EXAMPLES):
                 event["example"] = self._build_example(event, path, f"{pointer}.example")
         return list(self.events.values())
 

@@ -8,6 +8,7 @@ from typing import Any, get_args
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import ParameterLocation, ParameterType
 from registry.design.rules.keyless_writes import KEY_HEADER
+from registry.design.rules.retry import UNSAFE_METHODS
 
 from .. import keyless_writes
 from ..base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
@@ -20,7 +21,6 @@ from ..coercion import (
     to_line,
     to_slug,
     to_system_name,
-    to_url,
 )
 from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.linking import read_linked_source
@@ -28,16 +28,18 @@ from ..reading.source import Source
 from ..reference.openapi import iter_entries
 from ..report import ImportReport
 from . import swagger
+from .credentials import Credentials, Demand
 from .error_responses import ErrorResponses
-from .hints import find_policy_hints
+from .hints import find_policy_hints, list_common_hints
 from .interfaces import build_http_api
 from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations
 from .purpose import extract_purpose
-from .schemas import Schemas, find_example_problem, mask_secrets
+from .schemas import ONE_EXAMPLE, Schemas, find_example_problem, mask_secrets
 from .servers import read_base_urls
 
 TRACING = ("x-request-id", "x-correlation-id", "traceparent", "tracestate", "b3", "x-b3-traceid")
 READ_VERBS = ("get", "head", "options")
+MAX_TRIED_EXAMPLES = 3
 MAX_CALLBACKS = 10_000
 MAX_REPORTED = 500
 """The maximum number of operations that are reported one by one as not imported."""
@@ -204,50 +206,27 @@ class _ContractReader:
         return self.add_idempotency(contract)
 
     def read_authentication(self) -> dict[str, Any]:
-        components = as_dict(self.source.value.get("components"))
-        schemes = as_dict(components.get("securitySchemes"))
-        required_schemes = self._find_required_schemes()
-        if not self.root:
-            schemes = {name: definition for name, definition in schemes.items() if name in required_schemes}
-        candidates = [name for name in required_schemes if name in schemes] or list(schemes)
-        # A key in the query ends up in logs, so another way is preferred.
-        scheme_name = min(candidates, key=lambda name: as_dict(schemes[name]).get("in") == "query", default=None)
-        for name in schemes:
-            if name != scheme_name:
-                self.report.note_left_out(
-                    ("components", "securitySchemes", name), "A contract has one way to authenticate."
-                )
-        if scheme_name is None:
-            return self._read_missing_authentication()
-        scheme, path = self.schemas.follow(schemes[scheme_name], ("components", "securitySchemes", scheme_name))
         target = f"{self.at}.authentication"
-        authentication = _convert_security_scheme(as_dict(scheme), required_schemes.get(scheme_name, ()))
-        if authentication:
-            self.report.note_taken(path, target, f"Authentication by {scheme_name[:100]}.")
-        else:
-            self.report.note_left_out(path, "This kind of authentication is not supported in a contract.", target)
+        credentials = Credentials(self.source.value, target, self.schemas, self.report)
+        demands = [self._build_demand(operation) for operation in self.selected[:MAX_LIST_LENGTH]]
+        demands = demands or [Demand("", ("security",), self.root.get("security"))]
+        # `security: []` explicitly means no authentication. A missing value does not.
+        if all(demand.security in ([], [{}]) for demand in demands):
+            self.report.note_taken(("security",), target, "No authentication.")
+            return {"type": "none"}
+        authentication = credentials.read(demands)
+        is_required = credentials.chosen or any(operation.value.get("security") for operation in self.all)
+        if self.root and not is_required:
+            authentication = credentials.guess()
+        if not credentials.chosen:
+            self.report.note_left_out(("info",), "Authentication is not described.", target)
+        elif self.root:
+            credentials.report_other_schemes()
         return authentication
 
-    def _read_missing_authentication(self) -> dict[str, Any]:
-        """Read `security: []`, which explicitly means no authentication. A missing value does not."""
-        if self.root.get("security") == []:
-            self.report.note_taken(("security",), f"{self.at}.authentication", "No authentication.")
-            return {"type": "none"}
-        self.report.note_left_out(("info",), "Authentication is not described.", f"{self.at}.authentication")
-        return {}
-
-    def _find_required_schemes(self) -> dict[str, tuple[str, ...]]:
-        """Return the names of the security schemes with their scopes. The one for the whole API comes first."""
-        scopes_by_scheme: dict[str, tuple[str, ...]] = {}
-        for holder in (self.root, *self.index_operations().values()):
-            for requirement in as_list(holder.get("security")):
-                for name, scopes in as_dict(requirement).items():
-                    scopes_by_scheme.setdefault(name, tuple(filter(None, map(to_line, as_list(scopes)))))
-        return scopes_by_scheme
-
-    def index_operations(self) -> dict[Path, dict[str, Any]]:
-        """Return the operations by location. One that several paths refer to is included once."""
-        return {operation.path: operation.value for operation in self.all}
+    def _build_demand(self, operation: Operation) -> Demand:
+        label = f"{operation.verb.upper()} {operation.name or operation.template}"
+        return Demand(label, operation.path, operation.value.get("security", self.root.get("security")))
 
     def iter_operations(self) -> Iterator[dict[str, Any]]:
         used_names: set[str] = set()
@@ -335,6 +314,9 @@ class _ContractReader:
     def add_idempotency(self, contract: dict[str, Any]) -> dict[str, Any]:
         if self.key_header:
             return self._add_key(contract, *self.key_header)
+        # A client would also repeat the writes that were not selected.
+        if any(operation.verb.upper() in UNSAFE_METHODS for operation in self.all):
+            return contract
         if self.selected and all(operation.verb in READ_VERBS for operation in self.selected):
             self.report.note_guessed(("paths",), f"{self.at}.idempotent", "Only reads: a call may be repeated.")
             return contract | {"idempotent": True}
@@ -380,21 +362,23 @@ class _ContractReader:
         policy: dict[str, dict[str, Any]] = {}
         holders: list[tuple[Path, Any]] = [((), self.root), (("info",), self.root.get("info"))]
         holders += [(("servers", index), server) for index, server in enumerate(as_list(self.root.get("servers")))]
-        holders += self.index_operations().items()
-        for path, holder in holders:
+        operations = {operation.path: operation.value for operation in self.selected}
+        common_hints = list_common_hints(operations.values())
+        for path, holder in (*holders, *operations.items()):
             for name, hints in find_policy_hints(as_dict(holder)):
                 hint_path: Path = (*path, name)
-                new_hints = [hint for hint in hints if hint[1] not in policy.get(hint[0], {})]
-                for part, field, value in new_hints:
-                    policy.setdefault(part, {})[field] = value
-                    setting = f"{field.replace('_', ' ')}: {to_line(value) or value}"
-                    self.report.note_taken(hint_path, f"{self.at}.policy.{part}.{field}", f"{name}, {setting}")
+                for hint in hints:
+                    part, field, value = hint
+                    is_general = path not in operations or hint in common_hints
+                    if is_general and field not in policy.get(part, {}):
+                        policy.setdefault(part, {})[field] = value
+                        setting = f"{field.replace('_', ' ')}: {to_line(value) or value}"
+                        self.report.note_taken(hint_path, f"{self.at}.policy.{part}.{field}", f"{name}, {setting}")
+                    elif policy.get(part, {}).get(field) != value:
+                        note = f"{name}: not imported, because it doesn't apply to the whole contract."
+                        self.report.note_left_out(hint_path, note)
                 if not hints:
                     self.report.note_left_out(hint_path, f"{name} looks like a setting, but was not recognized.")
-                elif not new_hints and len(path) > 2:
-                    self.report.note_left_out(
-                        hint_path, f"{name}: not imported, a contract has one policy for all operations."
-                    )
         return policy
 
     def _read_request(self, path: Path, operation: dict[str, Any]) -> dict[str, Any]:
@@ -409,10 +393,17 @@ class _ContractReader:
         for status, raw in as_dict(responses).items():
             status_path: Path = (*path, "responses", status)
             response, response_path = self.schemas.follow(raw, status_path)
+            has_body = bool(as_dict(response).get("content"))
+            if has_body and status.startswith(("4", "5", "default")):
+                self.failures.body_path = self.failures.body_path or status_path
             if re.fullmatch("[45](?:[0-9]{2}|[xX]{2})", status):
                 self.failures.add(status.lower(), as_dict(response), status_path)
             elif status == "default":
                 self.failures.default_path = self.failures.default_path or status_path
+            elif status in ("204", "304") and has_body:
+                note = f"HTTP sends no body with {status}, so its schema and example are not imported."
+                self.report.note_left_out((*response_path, "content"), note)
+                yield {"status": int(status)}
             elif re.fullmatch("[1-3][0-9]{2}", status):
                 media_type, schema, example = self._read_content(as_dict(response), response_path)
                 yield {"status": int(status), "media_type": media_type, "body_schema": schema, "body_example": example}
@@ -448,50 +439,22 @@ class _ContractReader:
         return self.schemas.dump_schema({"type": "array", "items": media["itemSchema"]}, schema_path)
 
     def _read_example(self, media: dict[str, Any], schema: str | None, path: Path) -> str | None:
-        """Return the first stated example, if it is valid for the schema."""
+        """Return the first stated example that is valid for the schema."""
+        examples = {(*path, "examples", name): raw for name, raw in as_dict(media.get("examples")).items()}
         if "example" in media:
-            value, path = media["example"], (*path, "example")
-        else:
-            name, raw = next(iter(as_dict(media.get("examples")).items()), ("", None))
-            path = (*path, "examples", name)
-            if "value" not in (example := as_dict(self.schemas.follow(raw, path)[0])):
-                return None
-            value = example["value"]
-        text = self.schemas.dump_value(self.source.follow(value), path, "example")
-        if text and (mismatch := find_example_problem(schema, text)):
-            self.report.note_left_out(path, f"Example does not match its schema: {mismatch[:200]}.")
-            return None
-        return text
-
-
-def _convert_security_scheme(scheme: dict[str, Any], scopes: tuple[str, ...]) -> dict[str, Any]:
-    kind = scheme.get("type")
-    http_scheme = as_text(scheme.get("scheme")).lower()
-    if kind == "apiKey":
-        where = as_text(scheme.get("in"))
-        name = as_text(scheme.get("name"))
-        return {"type": "api_key", "header": to_line(name if where == "header" else f"{where} parameter {name}")}
-    if kind == "http" and http_scheme == "bearer":
-        return {"type": "bearer_jwt", "header": "Authorization: Bearer <token>"}
-    if kind == "http" and http_scheme == "basic":
-        return {"type": "basic", "header": "Authorization: Basic <credentials>"}
-    if kind == "mutualTLS":
-        return {"type": "mtls"}
-    if kind == "openIdConnect":
-        # Not "openid_connect": earlier imports wrote this, and a followed source would seem to have changed.
-        return {"type": "bearer_jwt", "header": "Authorization: Bearer <token>", "scopes": list(scopes)}
-    flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
-    if kind == "oauth2" and flow:
-        scope_names: list[str | None] = [*scopes] or [to_line(scope) for scope in as_dict(flow.get("scopes"))]
-        return {
-            "type": "oauth2_client_credentials",
-            "header": "Authorization: Bearer <access token>",
-            "scopes": [scope for scope in scope_names if scope],
-            "token_endpoint": to_url(flow.get("tokenUrl")),
-        }
-    if kind == "oauth2":
-        return {"type": "bearer_jwt", "header": "Authorization: Bearer <access token>", "scopes": list(scopes)}
-    return {}
+            examples = {(*path, "example"): {"value": media["example"]}} | examples
+        if len(examples) > 1:
+            self.report.note_skipped((*path, "examples"), ONE_EXAMPLE)
+        for example_path, raw in itertools.islice(examples.items(), MAX_TRIED_EXAMPLES):
+            example = as_dict(self.schemas.follow(raw, example_path)[0])
+            if "value" not in example:
+                self.report.note_left_out(example_path, "This example has no value in the file.")
+                continue
+            text = self.schemas.dump_value(self.source.follow(example["value"]), example_path, "example")
+            if not text or not (mismatch := find_example_problem(schema, text)):
+                return text
+            self.report.note_left_out(example_path, f"Example does not match its schema: {mismatch[:200]}.")
+        return None
 
 
 OPENAPI = Importer(

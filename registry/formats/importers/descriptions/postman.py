@@ -110,7 +110,7 @@ class _PostmanConverter:
                 *_convert_headers(request),
                 *({"name": to_line(name), "in": "query"} for name, _ in parse_qsl(query, True)),
             ],
-            "security": self.convert_security(entry, request),
+            "security": self.convert_security(entry, request) or None,
             "responses": responses,
             **self.convert_body(as_dict(request.get("body")), (*entry.path, "request", "body")),
         }

@@ -13,6 +13,7 @@ from ..base import Path
 from ..coercion import as_dict, make_unique, to_json_text
 from ..reading.source import Source, format_reference
 from ..report import ImportReport
+from .schema_names import SchemaNames
 
 MAX_NODES = 4_000
 """The maximum number of values that are inlined in one schema. Beyond that, references to $defs are kept."""
@@ -22,6 +23,9 @@ MAX_DEPTH = 60
 MAX_TOTAL_LENGTH = 1_500_000
 """The maximum length, in characters, of all schemas and examples of one import. A record can have 2,000,000 bytes."""
 _STRING_CONTENT = re.compile(r'(?:[^"\\]++|\\.)++')
+_FOREIGN_PATTERN = re.compile(r"(?<!\\)(?:\\[pPux]\{|\\[ckhzQR]|\(\?<[A-Za-z_]|\[\^\](?!.*\])|\[[^\[\]]*\\[wds]-[^\]])")
+"""What JavaScript and Java allow in a regular expression, but Python doesn't."""
+ONE_EXAMPLE = "A record has one example of a body. The others stay in the file."
 DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-parser-schema-id")
 
 
@@ -29,6 +33,7 @@ class Schemas:
     def __init__(self, source: Source, report: ImportReport) -> None:
         self._source = source
         self._report = report
+        self._schema_names = SchemaNames(source.value)
         self._total_length = 0
         self._nodes = 0
         self._texts_by_reference: dict[str, str | None] = {}
@@ -45,7 +50,7 @@ class Schemas:
         reference = schema.get("$ref") if isinstance(schema, dict) and len(schema) == 1 else None
         if isinstance(reference, str) and reference in self._texts_by_reference:
             return self._texts_by_reference[reference]
-        inliner = _Inliner(self._source, self._report, path)
+        inliner = _Inliner(self._source, self._schema_names, self._report, path)
         text = to_json_text(inliner.inline_all(schema))
         self._nodes += inliner.nodes
         if isinstance(reference, str):
@@ -115,7 +120,8 @@ def find_example_problem(schema: str | None, example: str, member: str = "") -> 
 class _Inliner:
     """Converts one schema to a self-contained one."""
 
-    def __init__(self, source: Source, report: ImportReport, path: Path) -> None:
+    def __init__(self, source: Source, schema_names: SchemaNames, report: ImportReport, path: Path) -> None:
+        self._schema_names = schema_names
         self._source = source
         self._report = report
         self._path = path
@@ -149,6 +155,14 @@ class _Inliner:
         fields = {name: child for name, child in value.items() if name not in DROPPED}
         converted = {name: self._convert_field(name, child, chain, depth) for name, child in fields.items()}
         _apply_discriminator(value, converted)
+        # References are resolved by now. An inner $id would change what those to $defs mean.
+        if isinstance(identifier := converted.get("$id"), str) and (depth > 1 or "#" in identifier[:-1]):
+            del converted["$id"]
+        if isinstance(pattern := converted.get("pattern"), str) and _FOREIGN_PATTERN.search(pattern):
+            converted["x-pattern"] = converted.pop("pattern")
+            self._report.note_left_out(
+                self._path, f"The pattern {pattern[:200]} can't be checked: it is kept as x-pattern."
+            )
         return _upgrade_keywords(converted, nullable=value.get("nullable", value.get("x-nullable")) is True)
 
     def _convert_field(self, name: str, value: Any, chain: tuple[str, ...], depth: int) -> Any:
@@ -172,7 +186,7 @@ class _Inliner:
         return {name: self._convert(schema, (*chain, reference), depth + 1) for name, schema in properties.items()}
 
     def _convert_reference(self, value: dict[str, Any], chain: tuple[str, ...], depth: int) -> Any:
-        reference = value["$ref"]
+        reference = self._schema_names.to_pointer(value["$ref"])
         resolved = self._source.resolve(reference)
         if resolved is None:
             self._report.note_left_out(self._path, describe_broken_reference(reference))
@@ -214,7 +228,12 @@ def _restrict_discriminator(choice: Any, raw: Any, name: str, mapping: dict[str,
 
 
 def _upgrade_keywords(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:
-    """Convert keywords of OpenAPI 3.0 to those of JSON Schema."""
+    """Convert keywords of OpenAPI 3.0 and earlier drafts to those of JSON Schema 2020-12."""
+    if isinstance(schema.get("items"), list):
+        if positions := schema.pop("items"):
+            schema["prefixItems"] = positions
+        if "additionalItems" in schema:
+            schema["items"] = schema.pop("additionalItems")
     if schema.get("type") == "file":
         schema |= {"type": "string", "format": "binary"}
     if "example" in schema:

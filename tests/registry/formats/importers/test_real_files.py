@@ -34,7 +34,7 @@ PUBLIC_COUNTS: dict[str, Counts] = {
     "openapi3-schema-registry-v7.json": ("openapi", 42, 0, 0, 0),
     "openapi30-petstore.json": ("openapi", 3, 0, 0, 0),
     "openapi31-ofrep.yaml": ("openapi", 2, 0, 0, 0),
-    "proto-etcd-kv.proto": ("proto", 0, 0, 0, 0),
+    "proto-etcd-kv.proto": ("proto", 0, 0, 1, 0),
     "proto-etcd-rpc.proto": ("proto", 42, 0, 0, 0),
 }
 EXPECTED = OWN_COUNTS | (PUBLIC_COUNTS if PUBLIC else {})
@@ -88,7 +88,7 @@ def test_broken_reference_is_reported_with_its_line(name: str, line: int) -> Non
 OPEN: dict[str, list[tuple[int, str]]] = {
     "lockers.asyncapi.yaml": [],
     "lockers.openapi.yaml": [(13, "#/components/schemas/Widget is not in this file")],
-    "asyncapi2-streetlights.json": [],
+    "asyncapi2-streetlights.json": [(137, "turnOnOff names no topic")],
     "asyncapi2-user-signedup-avro.yaml": [(25, "The file describes the key as")],
     "asyncapi3-adeo-kafka-request-reply.yml": [
         (14, "On 3 servers: enter the broker's name yourself."),
@@ -99,7 +99,7 @@ OPEN: dict[str, list[tuple[int, str]]] = {
         (203, "https://www.asyncapi.com/resources/casestudies/adeo/CostingResponsePayload.avsc is in another file"),
     ],
     "asyncapi3-gitter-streaming.yml": [],
-    "asyncapi3-streetlights-kafka.yml": [],
+    "asyncapi3-streetlights-kafka.yml": [(122, "turnOnOff names no topic")],
     "openapi30-petstore.json": [(3, "Authentication is not described.")],
     "openapi31-ofrep.yaml": [
         (3, "This server has no complete URL (https://…): enter the base URLs yourself."),

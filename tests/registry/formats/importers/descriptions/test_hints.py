@@ -66,10 +66,10 @@ def test_hints_become_the_policy_and_unknown_hints_are_listed() -> None:
     )
     assert imported.document["contracts"][0]["policy"] == {
         "rate_limit": {"provider_requests_per_minute": 600},
-        "timeouts": {"total_ms": 2_000},
     }
     notes = [(note.line, note.text) for note in imported.left_out if "x-" in note.text]
     assert notes == [
         (4, "x-retry looks like a setting, but was not recognized."),
-        (8, "x-timeout: not imported, a contract has one policy for all operations."),
+        (7, "x-timeout: not imported, because it doesn't apply to the whole contract."),
+        (8, "x-timeout: not imported, because it doesn't apply to the whole contract."),
     ]
