@@ -12,6 +12,7 @@ from typing import Any, get_args
 
 from django.http import QueryDict
 
+from console.authoring.importing import event_answers
 from console.authoring.importing.outline import build_outline
 from registry.design import diff, skeletons
 from registry.design.merge import Conflict, Side
@@ -37,8 +38,21 @@ MAX_NAME_LENGTH = 200
 _HEADING_PREFIX = re.compile(r"^[\d.]*\s*(?:Integration:\s*)?")
 MAX_LINE_LENGTH = 160
 MAX_LINES_PER_REASON = 5
-TEXT_FIELDS = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other", "paths")
-SELECT_FIELDS = ("type", "described", "contract", "format", "main")
+TEXT_FIELDS = (
+    "name",
+    "slug",
+    "project",
+    "purpose",
+    "criticality",
+    "impact",
+    "rto",
+    "rpo",
+    "own",
+    "other",
+    "paths",
+    "topic",
+)
+SELECT_FIELDS = ("type", "described", "contract", "format", "main", "envelope")
 CHOICES = {
     "type": tuple((kind, labels.format_choice(kind)) for kind in get_args(IntegrationType)),
     "criticality": (
@@ -47,6 +61,7 @@ CHOICES = {
         ("medium", "Medium: noticed within a day"),
         ("low", "Low: it can wait"),
     ),
+    "envelope": (("none", "None: messages are only the data"), ("cloudevents", "CloudEvents")),
     "rto": tuple((time, format_duration(time)) for time in ("PT5M", "PT15M", "PT1H", "PT4H", "P1D", "P3D")),
     "rpo": (("PT0S", "Nothing"), *((time, format_duration(time)) for time in ("PT1M", "PT15M", "PT1H", "P1D"))),
 }
@@ -70,6 +85,8 @@ class Answers:
     impact: str = ""
     rto: str = ""
     rpo: str = ""
+    topic: str = ""
+    envelope: str = ""
     own: str = ""
     other: str = ""
     described: str = ""
@@ -170,6 +187,10 @@ class Preview:
         ]
 
     @property
+    def asks_for_topic(self) -> bool:
+        return bool(self.parsed.descriptions) and event_answers.lacks_topic(self.parsed.document)
+
+    @property
     def has_one_contract(self) -> bool:
         return _has_one_contract(self.parsed.document)
 
@@ -211,6 +232,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
             parsed = _read(upload, effective, systems)
             guessed = importers.guess_sides(parsed) or guessed
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems)
+        document = event_answers.apply(document, effective.topic, effective.envelope, effective.sides)
     if answers is None:
         purpose = "" if draft else document.get("overview", {}).get("purpose", "")
         contract = _find_target_contract(document, before)

@@ -1,0 +1,82 @@
+"""An imported description can be submitted as it is, and importing it again breaks nothing."""
+
+import copy
+import json
+from dataclasses import replace
+
+import pytest
+
+from registry.design.record import documents
+from registry.models import Description, Integration, Review
+from registry.services.authoring import descriptions, revisions, verdicts
+from registry.services.review import submitting
+from tests.console.browsing import browse
+from tests.registry.formats.importers.corpus import LARGE_API, sample
+from tests.registry.formats.importers.test_against_file import KEY, READ, WRITE, describe_calls, describe_place
+from tests.registry.formats.importers.test_real_files import EXPECTED
+
+from .test_imports import get_current_draft, resubmit, upload_file
+
+pytestmark = pytest.mark.slow
+IMPORT = "/integrations/slots/import/"
+ANSWERS = {"name": "Slots", "criticality": "low", "purpose": "Book", "own": "payment-service", "other": "order-service"}
+
+
+def import_draft(person, content, name, **answers):
+    browser = browse(person)
+    page = resubmit(browser, upload_file(browser, content, name), **ANSWERS)
+    asked = {question: answer for question, answer in answers.items() if f'name="{question}"' in page.text}
+    assert resubmit(browser, page, create="1", **asked).status_code == 302
+    return get_current_draft("slots")
+
+
+@pytest.mark.parametrize("name", [name for name in EXPECTED if name != LARGE_API])
+def test_a_description_is_submitted_without_an_edit(catalog, ann, name):
+    draft = import_draft(ann, sample(name), name, topic="slots", envelope="none")
+    assert submit(draft, ann).state == Review.State.OPEN
+
+
+@pytest.mark.parametrize("envelope", ["none", "cloudevents"])
+def test_the_preview_asks_for_what_a_schema_does_not_state(catalog, ann, envelope):
+    schema = describe_place("#Place", **{"$id": "#Place"})
+    del schema["$id"]
+    draft = import_draft(ann, json.dumps(schema), "slot.json", topic="slots.booked", envelope=envelope)
+    [event] = draft.record.events
+    assert (event.topic, event.envelope) == ("slots.booked", envelope)
+    assert submit(draft, ann).state == Review.State.OPEN
+
+
+@pytest.mark.parametrize("side", ["mine", "theirs"])
+def test_correcting_an_earlier_import_is_not_a_breaking_change(catalog, ann, sign, side):
+    def read_as_before(document):
+        earlier = copy.deepcopy(document)
+        earlier["contracts"][0]["authentication"] |= {"scopes": ["read"], "second_type": None, "details": None}
+        return documents.dump(documents.parse(earlier))
+
+    operations = {"get": {"security": [READ | KEY]}, "put": {"security": [WRITE | KEY]}}
+    content = json.dumps(describe_calls({"/slots": operations}))
+    draft = import_draft(ann, content, "slots.json")
+    browser = browse(ann)
+    [description] = upload_file(browser, content, "slots.json", IMPORT).context["preview"].descriptions
+    descriptions.remove(draft, description.name, by=ann)
+    descriptions.save(draft, replace(description, document=read_as_before(description.document)), by=ann)
+    approved = revisions.save(draft, read_as_before(draft.document), by=ann, if_match=draft.etag)
+    sign(submit(approved, ann))
+    revisions.start_draft(Integration.objects.get(), by=ann)
+    resubmit(browser, upload_file(browser, content, "slots.json", IMPORT), create="1", all=side)
+    draft = get_current_draft("slots")
+    assert draft.record.contracts[0].authentication.second_type == "api_key"
+    assert verdicts.judge_draft(draft.based_on, draft).effects == []
+
+
+@pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml"])
+def test_the_same_file_is_not_saved_twice(catalog, ann, name):
+    import_draft(ann, sample(name), name)
+    stored = Description.objects.get()
+    browser = browse(ann)
+    assert resubmit(browser, upload_file(browser, sample(name), name, IMPORT), create="1").status_code == 302
+    assert Description.objects.get() == stored
+
+
+def submit(draft, person):
+    return submitting.submit(draft, by=person, if_match=draft.etag, change_note="First", justification="As described")
