@@ -17,6 +17,8 @@ MAX_PARTS = 5_000
 PICTURE_TYPES = {b"\x89PNG": "png", b"\xff\xd8\xff": "jpeg", b"GIF8": "gif", b"WEBP": "webp", b"<svg": "svg"}
 """By a signature near the start, because Confluence calls every picture application/octet-stream."""
 EXPORT_AGAIN = "Export the page again."
+_PADDING = re.compile(rb"(=|quoted-printable|base64)[ \t]++(?=\r?\n)")
+"""Spaces at the end of a line, which a mail may have, and which keep Python from decoding it."""
 _PICTURE = re.compile(r"""(<img\b[^<>]*?\ssrc=["'])([^"'<>]++)""", re.IGNORECASE)
 
 
@@ -36,7 +38,7 @@ def _list_parts(content: bytes) -> list[Message]:
     if content.count(b"\n--") > MAX_PARTS:
         refuse(f"is a web archive with more than {MAX_PARTS:,} parts", "Split the document.")
     try:
-        archive = email.message_from_bytes(content.lstrip())
+        archive = email.message_from_bytes(_PADDING.sub(rb"\1", content.lstrip()))
         parts = [part for part in archive.walk() if not part.is_multipart()]
     except (RecursionError, ValueError):
         refuse("is a web archive that is damaged", EXPORT_AGAIN)

@@ -107,6 +107,7 @@ FILES = {
     "without-macros.xml": f"{START}<p>It is LIVE</p>".encode(),
     "Page+1.2.DOC": EXPORTED_PAGE.replace(b"\n", b"\r\n"),
     "page.mht": build_export(f"{START}<p>It is LIVE</p>", "cp1252"),
+    "padded.doc": EXPORTED_PAGE.replace(b"\n", b" \n").replace(b"\n \n", b"\n\n"),
     "renamed.docx": EXPORTED_PAGE,
     "export.zip": archives.pack([("page.doc", EXPORTED_PAGE), ("pom.xml", b"<project/>")]),
 }
