@@ -85,6 +85,9 @@ class Messages:
         else:
             event["consumed_by"] = [self.app]
         key = as_dict(as_dict(as_dict(message.get("bindings")).get("kafka")).get("key"))
+        if key and topic.get("key") and pick_value(key) != topic["key"]:
+            note = f"This message has another key than its topic, which states {topic['key'][:100]}."
+            self.report.note_left_out((*path, "bindings", "kafka", "key"), note, f"topics[{topic['name']}].key")
         if key and not topic.get("key"):
             topic["key"] = pick_value(key)
             key_path = (*path, "bindings", "kafka", "key")

@@ -185,3 +185,17 @@ def test_a_valid_description_needs_no_repair(name):
 def test_a_schema_is_found_by_its_name(reference, name):
     [event] = import_description(describe_place(reference, **name)).document["events"]
     assert json.loads(event["data_schema"])["properties"]["place"]["type"] == "integer"
+
+
+def test_a_second_key_on_a_topic_is_listed():
+    messages = [{"bindings": {"kafka": {"key": {"const": key}}}} for key in ("depot", "slot")]
+    notes = import_description(describe_event({"oneOf": messages})).left_out
+    assert "This message has another key than its topic, which states depot." in [note.text for note in notes]
+
+
+@pytest.mark.parametrize(("only", "code"), [(("/a",), "NO_SLOT"), ((), None)])
+def test_the_error_code_of_one_operation_is_not_stated_for_others(only, code):
+    description = describe_response({}, "404", example={"code": "NO_SLOT"})
+    description["paths"]["/b"] = {"get": {"responses": {"404": {}}}}
+    [contract] = import_description(description, *only).document["contracts"]
+    assert [row.get("code") for row in contract["errors"]] == [code]
