@@ -11,13 +11,7 @@ from tests.sdk.languages import run_command
 from tests.sdk.released.checkouts import TODAY
 from tests.sdk.released.echo import Echo
 
-JAVA_DIFFERENCES = {
-    "Feign: the contract is unknown": "wrap `NoSettingsException`",
-    "RestClient: the contract is unknown": "wrap `NoSettingsException`",
-}
 DIFFERENCES: dict[tuple[str, str], dict[str, str]] = {
-    ("java", "0.3.0"): JAVA_DIFFERENCES,
-    ("java", "0.4.0"): JAVA_DIFFERENCES,
     ("python", "0.3.0"): {
         "requests: the contract is waiting": "never sent is no `ReadTimeout`",
         "requests: paused, own timeout": "also applies to the body",
