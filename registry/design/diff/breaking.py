@@ -24,7 +24,7 @@ _REASONS = {
     "Programs that use it under the old name or in the old way can fail": (
         rf"(removed|renamed) (contracts{_ITEM}|{_OPERATION}|{_FRAME}|events{_ITEM}|topics{_ITEM})",
         rf"(changed|removed) contracts{_ITEM}\.(protocol|consumer|provider)",
-        rf"changed {_FRAME}\.sent_by",
+        rf"changed {_FRAME}\.(sent_by|channel)",
         rf"removed contracts{_ITEM}\.definition\.(proto|graphql)",
     ),
     "Callers of the old address fail": (rf"(changed|removed) {_OPERATION}\.(method|path)",),

@@ -131,6 +131,15 @@ def test_proto_change_is_breaking_after_many_new_fields_and_not_compared_beyond_
     assert judge_records(old, new).name == "not_compared"
 
 
+@pytest.mark.parametrize(("old", "verdict"), [({}, "harmless"), ({"channel": "/prices"}, "breaking")])
+def test_channel_of_a_frame_can_be_stated_but_not_changed(old, verdict):
+    before, after = (
+        documents.parse({"contracts": [{"name": "feed", "definition": {"frames": [{"name": "tick", **fields}]}}]})
+        for fields in (old, {"channel": "/quotes"})
+    )
+    assert judge_records(before, after).name == verdict
+
+
 def test_required_header_that_is_added_in_the_editor_is_breaking():
     headers = ("contracts", 0, "operations", 0, "headers")
     old = documents.parse(landscape.DOCUMENT)
