@@ -67,8 +67,8 @@ def redrive(page: Page) -> None:
     page.get_by_label("What has changed since they failed?").fill("Belgium has a points table now")
     page.get_by_role("button", name="Retry", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("Finished", timeout=2 * PATIENCE_MS)
-    expect(page.get_by_role("link", name="0 failed again", exact=True)).to_be_visible()
     expect(page.get_by_role("link", name=re.compile(r"^[45]\d processed$"))).to_be_visible(timeout=PATIENCE_MS)
+    expect(page.get_by_role("link", name=re.compile(r"^\d+ failed again$"))).to_have_count(0)
 
 
 def switch_person(page: Page, name: str) -> None:

@@ -106,6 +106,8 @@ class RabbitMQ:
     def __post_init__(self) -> None:
         if ROOT:
             self.home = Path(ROOT, "tmp", secrets.token_hex(4))
+            # The default reads /proc, which a chroot doesn't have.
+            self.extra_settings += "\nvm_memory_calculation_strategy = allocated\n"
 
     def resolve_in_chroot(self, path: Path) -> str:
         """Return a path as the server sees it, which may run in a chroot."""
@@ -154,7 +156,8 @@ class RabbitMQ:
         within = ["chroot", ROOT] if ROOT else []
         command = [*within, str(RABBITMQ.with_name("rabbitmqctl")), "-n", f"tests-{self.port}@localhost", *arguments]
         environment = {"HOME": self.resolve_in_chroot(self.home), "ERL_EPMD_PORT": str(self.names)}
-        subprocess.run(command, env=os.environ | environment, check=True, capture_output=True, timeout=60)
+        run = subprocess.run(command, env=os.environ | environment, check=False, capture_output=True, timeout=60)
+        assert run.returncode == 0, run.stderr.decode()
 
     def kill(self) -> None:
         """Kill the server with SIGKILL, as the kernel does when memory runs out."""
@@ -188,8 +191,6 @@ def run_managed_rabbitmq(home: Path) -> Iterator[tuple[str, str]]:
     """Run a RabbitMQ with its management API, and yield the URLs of both."""
     port = find_free_port()
     settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n"
-    # The default reads /proc, which a chroot doesn't have.
-    settings += "vm_memory_calculation_strategy = allocated\n"
     server = RabbitMQ(home / "rabbitmq", extra_settings=settings)
     server.home.mkdir()
     (server.home / "plugins").write_text("[rabbitmq_management].")
