@@ -72,7 +72,7 @@ SETTINGS_PAGES = (
         "Reviews and checks",
         "approval-rules",
         words="mode alone dates",
-        within=("/rules/", "/organisation/review-dates/"),
+        within=("/rules/", "/organisation/review-dates/", "/organisation/keywords/"),
     ),
     Page(
         "Connections",

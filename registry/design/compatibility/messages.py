@@ -65,6 +65,8 @@ class Channel:
     """What the channel, its operations and its servers say, as far as no rule reads it."""
     originals: list[Any] = field(default_factory=list, compare=False)
     """The file's channels with this address."""
+    operations: set[str] = field(default_factory=set, compare=False)
+    """The names of the operations that use it, with "" for one without a name. A file may have only channels."""
 
     @property
     def reaches(self) -> tuple[str, ...]:
@@ -86,8 +88,8 @@ def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
     pairing.match_by(lambda channel: (to_key(f"/{channel.address}"), channel.action, frozenset(channel.reaches[1:])))
     for channel in pairing.removed:
         _mark_reported(channel, old.document)
-        what = f"the application no longer {channel.action}s messages here"
-        yield Effect("breaking", channel.address, what, "Its partners on this channel are cut off", channel.reaches)
+        yield _judge_unused(channel)
+    yield from _compare_operations(pairing)
     for before, after in pairing.pairs:
         old.document.mark_read(*before.originals)
         new.document.mark_read(*after.originals)
@@ -99,6 +101,26 @@ def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
         )
     yield from comparer.schemas.list_effects()
     yield from compare_rest((old.rest, new.rest), "Description", "the API", documents=comparer.documents)
+
+
+def _judge_unused(channel: Channel) -> Effect:
+    what = f"the application no longer {channel.action}s messages here"
+    return Effect("breaking", channel.address, what, "Its partners on this channel are cut off", channel.reaches)
+
+
+def _compare_operations(pairing: Pairing[Channel]) -> Iterator[Effect]:
+    """An operation's name isn't sent. But if it moves to another address, the messages there mean something else."""
+    new_channels = [*pairing.added, *(new for _, new in pairing.pairs)]
+    addresses = {name: channel.address for channel in new_channels for name in channel.operations if name}
+    for old, new in pairing.pairs:
+        if old.operations and not new.operations:
+            yield _judge_unused(old)
+        for name in sorted(old.operations - new.operations):
+            if name in addresses:
+                what = f"the operation {name[:80]} now uses {addresses[name]}"
+                yield Effect(
+                    "not_compared", old.address, what, "The messages here may mean something else", old.reaches
+                )
 
 
 def _mark_reported(channel: Channel, document: Document) -> None:

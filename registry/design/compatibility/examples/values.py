@@ -80,6 +80,9 @@ class ValueMaker:
         if "integer" in types:
             yield from (bound + step for bound in _list_numbers(reader, *_BOUNDS) for step in (0, 1, -1))
             yield from (*_list_numbers(form, "multipleOf", *_BOUNDS), 7, -1, 2**31, 2**32, 2**63)
+        if "number" in types:
+            smallest_number = _make_number(form, is_whole=True)
+            yield from (smallest_number + step / 2 for step in _list_numbers(reader, "multipleOf"))
         if "boolean" in types:
             yield False
         if "array" in types:

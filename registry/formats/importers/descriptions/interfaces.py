@@ -175,6 +175,9 @@ class MessageApiBuilder:
             first.rest.setdefault("a further operation", []).append([channel.bindings, securities[0], channel.rest])
         directions = ((WEBHOOK if use.sends else REQUEST),) if is_socket else EVENT
         first.originals.append(value)
+        if use.operation:
+            key = use.path[-1] if use.path[-2:-1] == ("operations",) else ""
+            first.operations.add(as_text(operation.get("operationId") or key))
         known_ids = {id(message.original) for message in first.messages}
         for raw, raw_path in use.messages:
             message = self._read_message(raw, raw_path, use)

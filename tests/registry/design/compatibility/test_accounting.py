@@ -63,3 +63,25 @@ def test_second_kind_of_message_on_a_channel_breaks_its_consumers():
     operation = new["channels"]["a.{id0}"]["subscribe"]
     operation["message"] = {"oneOf": [operation["message"], {"name": "Lost", "payload": INTEGER}]}
     assert find_worst(compare_texts(old, new)) == "breaking"
+
+
+def describe_lamp(action, **operations):
+    channels = {name: {"address": name, "messages": {"Switch": {"payload": TEXT}}} for name in ("on", "off")}
+    uses = {name: {"action": action, "channel": {"$ref": f"#/channels/{key}"}} for name, key in operations.items()}
+    return {"asyncapi": "3.0.0", "info": {"title": "Lamp", "version": "1"}, "channels": channels, "operations": uses}
+
+
+@pytest.mark.parametrize("action", ["send", "receive"])
+@pytest.mark.parametrize(
+    ("operations", "verdict"),
+    [
+        ({"start": "on"}, "breaking"),
+        ({}, "breaking"),
+        ({"start": "on", "stop": "on"}, "breaking"),
+        ({"start": "off", "stop": "on"}, "not_compared"),
+        ({"begin": "on", "end": "off"}, "harmless"),
+    ],
+)
+def test_operations_count_although_their_channels_stay(action, operations, verdict):
+    old, new = describe_lamp(action, start="on", stop="off"), describe_lamp(action, **operations)
+    assert find_worst(compare_texts(old, new)) == verdict

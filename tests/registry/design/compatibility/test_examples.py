@@ -18,6 +18,7 @@ WIDE_AND_NARROW = {
     "maximum": (INTEGER | {"maximum": 9}, INTEGER | {"maximum": 5}),
     "exclusiveMinimum": (INTEGER | {"minimum": 0}, INTEGER | {"exclusiveMinimum": 0}),
     "multipleOf": (INTEGER, INTEGER | {"multipleOf": 5}),
+    "cents": ({"type": "number"}, {"type": "number", "multipleOf": 0.01}),
     "maxLength": (TEXT, TEXT | {"maxLength": 20}),
     "format": (TEXT, TEXT | {"format": "uuid"}),
     "pattern": (TEXT, TEXT | {"pattern": "^[a-z]+$"}),
