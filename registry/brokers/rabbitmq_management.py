@@ -11,6 +11,7 @@ KEYED_EXCHANGES = ("direct", "topic", "fanout")
 """These route by the key alone."""
 LIVE_COUNTS = "disable_stats=true&enable_queue_totals=true"
 MAX_FOLLOWED_QUEUES = 20
+SAMPLE_SECONDS = 5
 
 
 class Management:
@@ -32,9 +33,17 @@ class Management:
             raise BrokerError(WRONG_ANSWER)
         return queue
 
-    def count_acknowledgements(self, name: str) -> int:
-        """The count is some seconds old. It starts anew with the queue, and with its node."""
-        return int((self.fetch_queue(name).get("message_stats") or {}).get("ack", 0))
+    def count_events(self, name: str, event: str, *, seconds_ago: int = 0) -> int:
+        """Count events such as `ack`. The count is seconds old, and starts anew with the queue or its node."""
+        query = f"msg_rates_age={seconds_ago}&msg_rates_incr={SAMPLE_SECONDS}" if seconds_ago else ""
+        statistics = self.fetch_queue(name, query).get("message_stats") or {}
+        samples = (statistics.get(f"{event}_details") or {}).get("samples", ())
+        return int(min((sample["sample"] for sample in samples), default=statistics.get(event, 0)))
+
+    def count_undelivered(self, name: str, *, seconds_ago: int = 0) -> int:
+        """Count the messages that were published until then, and haven't reached a consumer by now."""
+        delivered_count = self.count_events(name, "deliver_get") - self.count_events(name, "redeliver")
+        return self.count_events(name, "publish", seconds_ago=seconds_ago) - delivered_count
 
     def count_messages(self, name: str) -> int:
         """Count those that wait and those that aren't acknowledged. Unlike the statistics, this asks the queue."""

@@ -1,7 +1,8 @@
 """Tells from the counts of a RabbitMQ queue whether its consumer has acknowledged messages.
 
 An empty queue isn't enough: it may have been purged, or deleted and declared again. So its count of acknowledgements
-has to have risen by the number of messages too. The count before sending takes the place of a message's position.
+has to have risen by the number of messages too. Those may be of other messages, so no message may have left the queue
+without a delivery either. The counts before sending take the place of a message's position.
 """
 
 import zlib
@@ -13,10 +14,12 @@ from datetime import UTC, datetime, timedelta
 
 from .base import BrokerError
 from .rabbitmq_description import CLASSIC
-from .rabbitmq_management import Management
+from .rabbitmq_management import SAMPLE_SECONDS, Management
 from .receipts import ACKNOWLEDGED, TOO_EARLY, Evidence, Receipt, SentMessage
 
-MAX_QUEUES = 8
+MAX_QUEUES = 6
+PROMPT_TIME = timedelta(seconds=15)
+"""A later acknowledgement suggests that the message had to wait, so that it could be purged or expire."""
 QUORUM_DELAY = timedelta(seconds=10)
 """A quorum queue reports its length every five seconds."""
 NO_COUNTS = "RabbitMQ only reports acknowledgements through its management API."
@@ -27,7 +30,9 @@ def record_counts(management: Management, queues: Sequence[str]) -> str:
     counts = []
     for queue in queues[:MAX_QUEUES]:
         with suppress(BrokerError):
-            counts.append(f"{_abbreviate(queue)}{management.count_acknowledgements(queue)}")
+            ready_count = management.fetch_queue(queue).get("messages_ready") or 0
+            dropped_count = max(0, management.count_undelivered(queue) - ready_count)
+            counts.append(f"{_abbreviate(queue)}{management.count_events(queue, 'ack')}/{dropped_count}")
     return " ".join(counts)
 
 
@@ -39,7 +44,7 @@ class QueueState:
     management: Management
 
     def build_receipts(self, messages: Sequence[SentMessage]) -> list[Receipt]:
-        counts_before = [self._parse_count(message.position) for message in messages]
+        counts_before = [self._parse_counts(message.position)[0] for message in messages]
         known_counts = sorted(count for count in counts_before if count is not None)
         receipts = []
         for message, count_before in zip(messages, counts_before, strict=True):
@@ -59,18 +64,23 @@ class QueueState:
         return Receipt(Evidence.UNTRACEABLE, f"{NO_COUNTS} {reason}")
 
     def _judge(self, message: SentMessage, count_before: int, sent_since: int) -> Receipt:
-        acknowledged_since = self.management.count_acknowledgements(self.name) - count_before
+        acknowledged_since = self.management.count_events(self.name, "ack") - count_before
         if acknowledged_since < 0:
             return Receipt(Evidence.GONE, f"{self.name} was deleted or RabbitMQ was restarted after it was sent.")
         if self.ready_count:
             return self._describe_backlog()
         is_empty = not self.management.count_messages(self.name)
-        if acknowledged_since < sent_since and is_empty:
+        if is_empty and (acknowledged_since < sent_since or self._has_dropped_since(message)):
             return Receipt(Evidence.MISSING, f"It has left {self.name}, but RabbitMQ has counted no acknowledgement.")
         if acknowledged_since < sent_since:
             return Receipt(Evidence.WAITING, f"The consumer of {self.name} has received it, but not acknowledged it.")
         if not is_empty:
             return Receipt(Evidence.UNTRACEABLE, f"The consumer of {self.name} holds messages, and it may be one.")
+        if datetime.now(UTC) > message.sent_at + PROMPT_TIME:
+            # Publishers and consumers report at different times. Wait until what was acknowledged counts as published.
+            earlier_count = self.management.count_events(self.name, "ack", seconds_ago=2 * SAMPLE_SECONDS)
+            if earlier_count - count_before < sent_since:
+                return TOO_EARLY
         is_classic = self.management.fetch_queue(self.name).get("type") == CLASSIC
         if is_classic or datetime.now(UTC) > message.sent_at + QUORUM_DELAY:
             return ACKNOWLEDGED
@@ -81,9 +91,16 @@ class QueueState:
             return Receipt(Evidence.WAITING, f"Messages still wait in {self.name}, and it may be one of them.")
         return Receipt(Evidence.WAITING, f"Messages still wait in {self.name}, which has no consumer.")
 
-    def _parse_count(self, position: str) -> int | None:
-        count = position.partition(_abbreviate(self.name))[2].partition(" ")[0]
-        return int(count) if count else None
+    def _has_dropped_since(self, message: SentMessage) -> bool:
+        _, dropped_before = self._parse_counts(message.position)
+        return self.management.count_undelivered(self.name, seconds_ago=SAMPLE_SECONDS) > dropped_before
+
+    def _parse_counts(self, position: str) -> tuple[int | None, int]:
+        """Return how many messages the queue had acknowledged and dropped."""
+        acknowledged, _, dropped = position.partition(_abbreviate(self.name))[2].partition(" ")[0].partition("/")
+        if not acknowledged:
+            return None, 0
+        return int(acknowledged), int(dropped or 0)
 
 
 def _abbreviate(queue: str) -> str:

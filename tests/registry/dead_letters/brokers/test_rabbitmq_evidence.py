@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
+from registry.brokers import rabbitmq_receipts
 from registry.dead_letters.redrives import consumption
 from registry.models import Broker, DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem
 from tests.console.browsing import text
@@ -110,6 +111,18 @@ def test_messages_that_vanish_between_two_checks_are_never_done(shop, monkeypatc
     shop.declare(shop.queue, shop.name, {"x-dead-letter-exchange": f"{shop.name}.dlx"})
     on_call.work_until(lambda: not consumption.select_unread().exists())
     assert "3 of 3 sent, result unknown" in text(on_call.open_retry(shop.browser))
+
+
+def test_acknowledgement_of_a_later_message_does_not_hide_a_purge(shop, monkeypatch):
+    monkeypatch.setattr(rabbitmq_receipts, "PROMPT_TIME", timedelta(0))
+    monkeypatch.setattr(consumption, "COUNT_DELAY", timedelta(seconds=20))
+    shop.fail(1)
+    shop.retry()
+    shop.channel.queue_purge(shop.queue)
+    shop.channel.basic_publish(shop.name, shop.name, "another order")
+    shop.channel.basic_ack(shop.receive()[-1].delivery_tag)
+    on_call.work_until(lambda: not consumption.select_unread().exists())
+    assert "1 of 1 sent, result unknown" in text(on_call.open_retry(shop.browser))
 
 
 def test_hung_consumer_holds_back_the_next_wave_until_it_acknowledges(shop):
