@@ -30,7 +30,7 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
         return Advice(
             "wait",
             "Fix the cause first",
-            "Messages failed in the last ten minutes. If you have fixed it since, a retry tries one message first.",
+            "Messages failed in the last ten minutes. If you have fixed it since, you can retry them.",
         )
     if fails_schema:
         return Advice("edit", "Correct the messages", "They don't match the schema in the design and would fail again.")

@@ -8,6 +8,7 @@ from django.db.models import prefetch_related_objects
 
 from registry.access import permissions
 from registry.brokers import OutgoingMessage
+from registry.brokers.base import AMQP_TYPES
 from registry.dead_letters import failure_headers
 from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.collection import parsing, refreshing
@@ -16,6 +17,7 @@ from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
+from registry.dead_letters.failure_headers.base import HeaderFields
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.redrives import messages
 from registry.design.attached_files import compute_digest
@@ -61,6 +63,8 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     paths = [getattr(source, name) for name in CONVENTIONS]
     for fields in (conventions.parse_fields(sample.body) for sample in samples):
         matched |= {path.lower() for path in paths if conventions.find_field(fields, path) is not None}
+    for headers in (HeaderFields(sample.headers) for sample in samples):
+        matched |= {path.lower() for path in paths if headers.get_value(path) is not None}
     names = (*paths, *source.removed_headers)
     index %= len(latest)
     letter, payload = latest[index], samples[index]
@@ -91,7 +95,8 @@ def mask_outgoing(source: DeadLetterSource, stored: PlainPayload, message: Outgo
             return MaskedPayload(HIDDEN, "hidden")
         # A path that begins in the envelope doesn't match in the message itself.
         mask = Mask([*source.masked, *mask.field_names])
-    payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
+    headers = tuple((name, value) for name, value in message.headers if name != AMQP_TYPES)
+    payload = schemas.decode(PlainPayload(message.body, headers, message.key))
     content = masking.mask_payload(payload, mask.bind(schemas.decode(stored)))
     if content.key or not message.key:
         return content

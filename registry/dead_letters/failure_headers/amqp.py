@@ -32,6 +32,8 @@ def _parse_rabbitmq(fields: HeaderFields) -> Failure:
     origin = clean_text(last.get("queue")) or fields.get_text("x-last-death-queue", "x-first-death-queue")
     times = (parse_time(entry.get("time") or entry.get("last-time")) for entry in entries)
     return Failure(
+        # Rascal publishes a message again with its error, and then rejects it.
+        message=fields.get_text("rascal.error.message"),
         reason=reason,
         origin=origin,
         # Each entry has the time of its first failure there, so the newest entry is the best estimate of the last

@@ -78,8 +78,22 @@ class HeaderFields:
         return HeaderFields(self._headers[::-1])
 
     def get_value(self, *names: str) -> Value:
-        """Return the value of the first of these headers that is present, or None."""
-        return next((self._values[name.lower()] for name in names if name.lower() in self._values), None)
+        """Return the value of the first of these headers that is present, or None. Dots can lead into a table."""
+        for name in names:
+            if name.lower() in self._values:
+                return self._values[name.lower()]
+            if "." in name and (value := self._find_in_table(name)) is not None:
+                return value
+        return None
+
+    def _find_in_table(self, path: str) -> Value:
+        name, *steps = path.split(".")
+        value = self._values.get(name.lower())
+        for step in steps:
+            if not isinstance(value, dict):
+                return None
+            value = value.get(step)
+        return value
 
     def get_text(self, *names: str, max_length: int = MAX_TEXT_LENGTH) -> str:
         return clean_text(self.get_value(*names), max_length=max_length)

@@ -98,13 +98,18 @@ def replace_topic(source: DeadLetterSource, topic: str, topic_kind: str) -> Dead
 
 
 def reset_retries(payload: PlainPayload) -> PlainPayload:
-    """Give a task of Dramatiq or Celery all its tries again. The counters of other libraries are removed as headers."""
+    """Give a message of Dramatiq, Celery or Rascal all its tries again. Other counters are removed as headers."""
     task = conventions.parse_dramatiq_task(payload.body)
     if task and task["options"].get("retries"):
         task["options"]["retries"] = 0
         return replace(payload, body=exact_json.rewrite(payload.body, task))
     if get_header(payload.headers, "task") and isinstance(dict(payload.headers).get("retries"), int):
         headers = tuple((name, 0 if name == "retries" else value) for name, value in payload.headers)
+        return replace(payload, headers=headers)
+    if isinstance(table := dict(payload.headers).get("rascal"), dict):
+        # The rest of the table has the original routing key, and what is needed to decrypt the body.
+        rest = {name: value for name, value in table.items() if name not in ("recovery", "error", "redeliveries")}
+        headers = tuple((name, rest if name == "rascal" else value) for name, value in payload.headers)
         return replace(payload, headers=headers)
     return payload
 

@@ -10,12 +10,13 @@ from django.utils import timezone
 from registry.brokers import BrokerMessage
 from registry.dead_letters import sources
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.content import payloads
+from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.redrives import messages
 from registry.models import DeadLetterSource, Environment
+from registry.models.dead_letters.sources import FAILURE_CONVENTIONS
 from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.queries import QueryLimit
@@ -170,3 +171,22 @@ def test_a_cleared_convention_leaves_no_value_in_a_cause(source, cora, mallory):
     post(source, cora, error_class_header="")
     refreshing.refresh_all()
     assert "Walnut" not in text(client.get(url, follow=True))
+
+
+NO_CONVENTIONS = dict.fromkeys((*FAILURE_CONVENTIONS, "id_header"), "")
+
+
+def test_rascal_message_shows_its_error_and_gets_its_tries_again():
+    route = {"originalRoutingKey": "order.placed", "restoreRoutingHeaders": True}
+    table = route | {"error": {"message": "No tax table"}, "recovery": {"billing": {"immediateNack": True}}}
+    death = ("x-death", [{"queue": "billing", "reason": "rejected"}])
+    payload = PlainPayload(b"{}", (("rascal", table), death))
+    assert conventions.read_failure(DeadLetterSource(**NO_CONVENTIONS), payload).message == "No tax table"
+    assert messages.reset_retries(payload).headers == (("rascal", route), death)
+
+
+@pytest.mark.parametrize(("masked", "is_shown"), [((), True), (("failure",), False), (("text",), False)])
+def test_convention_can_lead_into_a_table_unless_it_is_masked(masked, is_shown):
+    source = DeadLetterSource(**NO_CONVENTIONS | {"error_message_header": "failure.cause.text"}, masked=list(masked))
+    payload = PlainPayload(b"{}", (("failure", {"cause": {"text": "No tax table"}}),))
+    assert (conventions.mask_with_failure(source, payload).failure.message == "No tax table") == is_shown
