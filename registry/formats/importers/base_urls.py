@@ -1,5 +1,6 @@
 """Fits the environments that an import guessed for its base URLs to the catalog and the draft."""
 
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -11,7 +12,7 @@ from .base import ImportResult, Note
 from .descriptions.environments import guess_environment
 from .system_guesses import ONE_SIDED_FORMATS
 
-_STAGES = {"local": 0, "development": 2, "test": 5, "sandbox": 6, "staging": 7, "production": 8}
+_STAGES = {"local": 0, "mock": 1, "development": 2, "test": 5, "sandbox": 6, "staging": 7, "production": 8}
 """How far each kind of environment is from a developer's machine."""
 
 
@@ -20,6 +21,7 @@ def place_base_urls(
 ) -> ImportResult:
     """Change the rows of `contract`, and return the report. `environments` says of each whether it is production."""
     rows = contract.get("base_urls", [])
+    has_one_address = len(rows) == 1
     in_draft = {(row.url or "").rstrip("/"): row.environment for row in draft_rows}
     used = {*in_draft.values(), *(row.get("environment") for row in rows)}
     for row in list(rows):
@@ -28,10 +30,14 @@ def place_base_urls(
         if not (is_guessed_in_document or imported.format in ONE_SIDED_FORMATS):
             continue
         # Only the sole address of a file may become production without looking like it.
-        other_kinds = [False, True] if len(rows) == 1 else [False]
+        other_kinds = [False, True] if has_one_address and name != "mock" else [False]
         kinds = [True] if name.startswith("production") else other_kinds
         free = [slug for kind in kinds for slug in environments if environments[slug] == kind and slug not in used]
         free.sort(key=partial(_rank_environment, guessed_name=name, environments=environments))
+        reason = "the catalog has no free environment for it"
+        if name.startswith("production-") and free:
+            free = [slug for slug in free if re.search(rf"\b{re.escape(slug)}\b", url)]
+            reason = "another server is production, so choose its environment yourself"
         if environment := in_draft.get(url.rstrip("/")):
             rows.remove(row)
             note = Note(None, "", "contracts", f"{url} is already the base URL in {environment}.")
@@ -41,7 +47,7 @@ def place_base_urls(
             note = Note(None, "", "contracts", f"{url} is the base URL in {row['environment']}.", "guessed")
         else:
             rows.remove(row)
-            note = Note(None, "", "", f"{url} is left out: the catalog has no free environment for it.", "guessed")
+            note = Note(None, "", "", f"{url} is left out: {reason}.", "guessed")
         others = (old for old in imported.understood if url not in old.text.replace(", ", " ").split())
         imported = replace(imported, understood=(*others, note))
     return imported

@@ -6,6 +6,7 @@ from typing import Any
 
 from .base import Description, Sides
 from .keyless_writes import get_policies, protect_contract, replace_policies
+from .moved_urls import align_environments
 from .system_guesses import apply_sides
 
 Values = dict[str, Any]
@@ -50,6 +51,7 @@ def rename_contract(document: Values, name: str) -> Values:
 def apply_update(record: Values, old: Values, new: Values) -> UpdateResult:
     """Apply what changed from `old` to `new`. `old` is empty the first time, and then nothing is removed."""
     update = UpdateResult(dict(record))
+    old, new = align_environments(record, old, new)
     old_values, new_values = _drop_operation_policies(old), _drop_operation_policies(new)
     for section in SECTIONS:
         versions = record.get(section), old_values.get(section), new_values.get(section)

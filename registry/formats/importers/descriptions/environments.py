@@ -8,6 +8,7 @@ WORDS = {
     "development": ("development", "dev", "entwicklung", "ontwikkeling"),
     "sandbox": ("sandbox",),
     "test": ("test", "testing", "tests", "qa", "nonproduction", "nonprod"),
+    "mock": ("mock", "mocks", "mocked", "mocking", "stub", "fake", "simulator"),
     "local": ("local", "localhost"),
 }
 MAX_LENGTH = 3_000

@@ -42,15 +42,20 @@ def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
 
 
 def read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterator[dict[str, str]]:
-    used_names: set[str] = set()
+    guesses = []
     for path, server in servers:
         address = to_url(expand_url(server))
         if address is None:
             report.note_left_out(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
             continue
         description, name = as_text(server.get("description")), as_text(server.get("name"))
-        base_name, is_named = guess_environment(address, description, name)
-        environment = make_unique(base_name, used_names)
+        guesses.append((path, address, *guess_environment(address, description, name)))
+    # A server that is called production comes before one that is only assumed to be.
+    named_first = sorted(guesses, key=lambda guess: not guess[-1])
+    used_names: set[str] = set()
+    environments = {path: make_unique(base_name, used_names) for path, _, base_name, _ in named_first}
+    for path, address, _, is_named in guesses:
+        environment = environments[path]
         reason = "by description and address" if is_named else "as nothing names another environment"
         note = f"{environment} is {to_line(address)}, {reason}."
         report.note_guessed(path, f"{pointer}.base_urls[{environment}]", note)

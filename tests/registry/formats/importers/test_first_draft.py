@@ -83,3 +83,17 @@ def test_example_of_a_plain_event_stays_as_it_is(servers: dict[str, Any]) -> Non
     description = {"asyncapi": "2.6.0", "info": {"title": "Depots"}, "servers": servers, "channels": channels}
     [event] = read(json.dumps(description), "depots.json").document["events"]
     assert json.loads(event["example"]) == {"slot": 5}
+
+
+@pytest.mark.parametrize("step", [1, -1])
+@pytest.mark.parametrize(("label", "others"), [("Mock Server", {"local": "https://a.example.com"}), ("Try it", {})])
+def test_only_the_server_called_production_is_production(label: str, others: dict[str, str], step: int) -> None:
+    servers = [
+        {"url": "https://a.example.com", "description": label},
+        {"url": "https://b.example.com", "description": "Production"},
+    ]
+    imported = read_openapi(servers=servers[::step])
+    [contract] = imported.document["contracts"]
+    place_base_urls(imported, contract, (), {"belgium": True, "production": True, "staging": False, "local": False})
+    urls = {row["environment"]: row["url"] for row in contract["base_urls"]}
+    assert urls == {"production": "https://b.example.com"} | others

@@ -1,5 +1,7 @@
 """Changes of a description are applied to a record that people have edited."""
 
+import pytest
+
 from registry.formats.importers.updates import apply_update
 
 GET = {"name": "get", "method": "GET", "path": "/a/{id}", "summary": "Old"}
@@ -37,3 +39,24 @@ def test_conflicts_favor_imported_operations_and_recorded_settings():
         "contracts[api].operations[get].summary",
         "contracts[api].policy.retry.max_retries",
     ]
+
+
+@pytest.mark.parametrize(
+    ("record", "old", "new", "expected"),
+    [
+        ("live=a", "production=a", "production=b", "live=b"),
+        ("production=a local=b", "production=a test=b", "production=a", "production=a"),
+        ("production=a", "production=a mock=b", "production=c mock=b", "production=c"),
+        ("production=b test=a", "production=a test=b", "production=a/v2 test=b", "production=b test=a/v2"),
+        ("local=a production=b", "production=a production-2=b", "mock=a production=b/v2", "local=a production=b/v2"),
+        ("production=b", "production=a production-2=b", "mock=a production=b/v2", "production=b/v2"),
+        ("production=a eu=b", "production=a production-2=b", "mock=a production=b/v2", "production=a eu=b/v2"),
+    ],
+)
+def test_a_server_is_followed_to_its_environment_in_the_record(record, old, new, expected):
+    def build(servers):
+        pairs = (server.split("=") for server in servers.split())
+        return build_record(base_urls=[{"environment": name, "url": f"https://{host}"} for name, host in pairs])
+
+    update = apply_update(build(record), build(old), build(new))
+    assert (update.document, update.conflicts) == (build(expected), [])
