@@ -84,6 +84,9 @@ def _update_topic(topic: Values, guessed: Sides, sides: Sides) -> Values:
     """Set the writer of a topic, which the file identifies, and the consumer group, which is usually named like its
     system.
     """
+    if not topic.get("producer") and not topic.get("consumer_groups"):
+        # No operation uses the channel, so the file implies neither side.
+        return topic
     writes = topic.get("producer") == guessed.own
     groups = [sides.own if group == guessed.own else group for group in topic.get("consumer_groups", [])]
     updated_topic = topic | {"producer": sides.own if writes else topic.get("producer", sides.other)}

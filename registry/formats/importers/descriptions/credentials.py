@@ -14,6 +14,13 @@ MAX_CHOICES = 20
 MAX_SCOPES = 1_000
 MAX_NAMED = 3
 PASSWORDS = ("basic", "userPassword", "plain", "scramSha256", "scramSha512")
+USER_FLOWS = {
+    "authorizationCode": "the authorization code flow",
+    "deviceAuthorization": "the device flow",
+    "implicit": "the implicit flow",
+    "password": "the password flow",
+}
+FLOW_URLS = ("authorizationUrl", "deviceAuthorizationUrl", "tokenUrl", "refreshUrl", "openIdConnectUrl")
 Choice = dict[Path, list[str]]
 """The scopes of each scheme that is needed, by its location. Empty for a call without credentials."""
 
@@ -121,6 +128,7 @@ class Credentials:
         for path in self.chosen[:2]:
             if method := _convert_scheme(self.schemes[path]):
                 self.report.note_taken(path, self.target, f"Authentication by {self._get_name(path)}.")
+                self._report_flows(path)
                 methods.append(method)
             else:
                 note = "This kind of authentication is not supported in a contract."
@@ -132,6 +140,19 @@ class Credentials:
         if first.get("header") and second.get("header"):
             authentication["details"] = f"The second credential is sent as {second['header']}."
         return authentication
+
+    def _report_flows(self, path: Path) -> None:
+        """Of the ways to get a token, a contract only states client credentials."""
+        scheme = self.schemes[path]
+        flows = {name: as_dict(flow) for name, flow in as_dict(scheme.get("flows")).items() if name in USER_FLOWS}
+        ways = [_describe_flow(USER_FLOWS[name], flow) for name, flow in flows.items()]
+        if scheme.get("type") == "openIdConnect":
+            ways.append(_describe_flow("OpenID Connect", scheme))
+        if not ways:
+            return
+        stated = "client credentials" if _get_client_flow(scheme) else "a bearer token"
+        note = f"The contract only states {stated}. Not imported: {'; '.join(ways)}."
+        self.report.note_left_out(path, note, self.target)
 
     def _get_name(self, path: Path) -> str:
         if isinstance(path[-1], int):
@@ -150,6 +171,12 @@ class Credentials:
         if scopes := _list_scopes(choice):
             return f"{names} ({', '.join(scopes)})"
         return names
+
+
+def _describe_flow(label: str, flow: dict[str, Any]) -> str:
+    if urls := [url for field in FLOW_URLS if (url := to_url(flow.get(field)))]:
+        return f"{label} ({', '.join(urls)})"
+    return label
 
 
 def _read_scopes(scopes: Any) -> list[str]:

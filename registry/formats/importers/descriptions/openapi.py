@@ -32,6 +32,7 @@ from .credentials import Credentials, Demand
 from .error_responses import ErrorResponses
 from .hints import find_policy_hints, list_common_hints
 from .interfaces import build_http_api
+from .omissions import Omissions
 from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations
 from .purpose import extract_purpose
 from .schemas import ONE_EXAMPLE, Schemas, find_example_problem, mask_secrets
@@ -88,6 +89,7 @@ class OpenApiReader:
         self.name = to_system_name(self.info.get("title")) or "api"
         self.system = options.sides.own or self.name
         self.tracing: list[str] = []
+        self.omissions = Omissions(source)
 
     def read(self) -> ImportResult:
         offered = self.webhooks if self.calls else self.paths
@@ -100,6 +102,7 @@ class OpenApiReader:
             second = _ContractReader(self, f"{self.name}-webhooks", reverse_operations, reverse_operations, {})
             contracts.append(second.read_contract("consumer"))
         self.leave_rest()
+        self.omissions.report_to(self.report)
         document = {
             "overview": self.read_overview(is_both_ways=len(contracts) > 1),
             "parties": list(self.iter_parties()),
@@ -183,6 +186,7 @@ class _ContractReader:
         self.schemas = reader.schemas
         self.system = reader.system
         self.tracing = reader.tracing
+        self.omissions = reader.omissions
         self.name = name
         self.all = offered
         self.selected = selected
@@ -218,7 +222,10 @@ class _ContractReader:
         is_required = credentials.chosen or any(operation.value.get("security") for operation in self.all)
         if self.root and not is_required:
             authentication = credentials.guess()
-        if not credentials.chosen:
+        if not credentials.chosen and not self.root:
+            note = "The contract for webhooks and callbacks has no authentication: they state none of their own."
+            self.report.note_left_out(demands[0].path, note, target)
+        elif not credentials.chosen:
             self.report.note_left_out(("info",), "Authentication is not described.", target)
         elif self.root:
             credentials.report_other_schemes()
@@ -249,6 +256,7 @@ class _ContractReader:
         is_converted = not {"openapi", "swagger"} & self.source.value.keys()
         operation_id = None if is_converted else to_line(operation.get("operationId"))
         parameters = source_operation.list_parameters(self.source)
+        self.omissions.add(source_operation)
         fields: dict[str, Any] = {"name": name, "method": verb.upper(), "path": to_line(source_operation.template)}
         fields["operation_id"] = None if operation_id == name else operation_id
         fields["webhook"] = to_line(source_operation.name)

@@ -95,8 +95,28 @@ def _compare_operations(file: Node, imported: Any) -> Iterator[Difference]:
             if timeout and not (file["x-timeout"] or operation["x-timeout"]):
                 yield Difference("another operation's timeout", operation.pointer, "timeout")
             yield from _compare_bodies(operation, row)
+            yield from _compare_details(item, operation)
+            if len(choices) == 1 and _satisfies(authentication, choices[0]):
+                yield from _compare_flows(choices[0], authentication)
     if set(authentication.get("scopes", [])) - needed_scopes:
         yield Difference("needless scopes", "", "scopes that it offers")
+
+
+def _compare_details(item: Node, operation: Node) -> Iterator[Difference]:
+    for parameter in (*item["parameters"], *operation["parameters"]):
+        schema = parameter["schema"] or parameter
+        is_restricted = any(schema[key] for key in ("minimum", "maximum", "maxLength", "default", "format", "enum"))
+        if is_restricted and parameter["in"].value not in ("body", "formData"):
+            yield Difference("values of a parameter", "", "limits, defaults, formats")
+    if any(response["headers"].value for response in operation["responses"]):
+        yield Difference("response headers", "", "response headers")
+
+
+def _compare_flows(credentials: Credentials, authentication: Any) -> Iterator[Difference]:
+    for scheme, _ in credentials:
+        for url in re.findall(r'"(?:authorization|token|openIdConnect)Url": "(http[^"]+)"', json.dumps(scheme)):
+            if url != authentication.get("token_endpoint"):
+                yield Difference("way to get a token", "", re.escape(url))
 
 
 def _is_repeated_without_key(contract: Any, row: Any, path: str, item: Node, operation: Node) -> bool:

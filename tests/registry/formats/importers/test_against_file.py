@@ -199,3 +199,28 @@ def test_the_error_code_of_one_operation_is_not_stated_for_others(only, code):
     description["paths"]["/b"] = {"get": {"responses": {"404": {}}}}
     [contract] = import_description(description, *only).document["contracts"]
     assert [row.get("code") for row in contract["errors"]] == [code]
+
+
+@pytest.mark.parametrize(
+    "scheme",
+    [
+        {"type": "oauth2", "flows": {"authorizationCode": FLOW | {"authorizationUrl": "https://example.com/ask"}}},
+        {"type": "oauth2", "flows": {"clientCredentials": FLOW, "password": {"tokenUrl": "https://example.com/a"}}},
+        {"type": "openIdConnect", "openIdConnectUrl": "https://example.com/discovery"},
+    ],
+)
+def test_flows_limits_and_response_headers_are_listed_once(scheme):
+    limit = {"name": "limit", "in": "query", "schema": {"type": "integer", "maximum": 9}}
+    item = {"get": {"parameters": [limit], "responses": {"200": {"headers": {"ETag": {}}}}}}
+    components = {"securitySchemes": {"oauth": scheme}}
+    description = describe_calls({"/a": item, "/b": item}, security=[READ], components=components)
+    imported = import_description(description)
+    assert list_silent_differences(description, imported) == []
+    assert len(imported.left_out) == 3
+
+
+def test_a_note_about_the_authentication_of_webhooks_names_them():
+    description = describe_calls({"/a": {"get": {}}}, security=[READ], webhooks={"booked": {"post": {}}})
+    [note] = [note for note in import_description(description).left_out if "authentication" in note.target_pointer]
+    assert note.text.startswith("The contract for webhooks and callbacks has no authentication")
+    assert note.path_in_source == "/webhooks/booked/post"

@@ -59,3 +59,10 @@ def test_without_chosen_sides_no_party_is_set() -> None:
     document = apply_sides(imported.document, Sides("stock"), Sides(), {})
     assert "parties" not in document
     assert "provider" not in document["contracts"][0]
+
+
+def test_a_channel_without_operations_gets_no_sides() -> None:
+    imported = read("asyncapi: 3.0.0\ninfo: {title: Lamps}\nchannels: {dim: {address: lamps.dim}}")
+    document = apply_sides(imported.document, Sides("lamps"), Sides("lamps", "city", "provider"), {})
+    assert document["topics"] == [{"name": "lamps.dim", "kind": "topic"}]
+    assert "No operation states who writes and who reads here." in [note.text for note in imported.left_out]

@@ -151,6 +151,7 @@ def test_invalid_example_and_deprecation_are_reported() -> None:
     assert list_left_out(read(RICH)) == [
         (12, "Example does not match its schema: $: 'id' is a required property."),
         (15, "The bodies of errors and their examples stay in the file."),
+        (23, "Response headers are only in the API description: Retry-After."),
         (26, "get-payments-id is marked as deprecated. Consider using another operation."),
     ]
 
