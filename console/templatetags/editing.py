@@ -1,5 +1,6 @@
 """Template tags for the fields of the editor and for values in Design and in comparisons."""
 
+from itertools import takewhile
 from typing import Any
 from urllib.parse import quote
 
@@ -11,6 +12,7 @@ from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
 
 register = template.Library()
+CONTEXT_LENGTH = 200
 
 
 @register.simple_tag
@@ -33,3 +35,14 @@ def as_text(value: Any) -> str:
             return ", ".join(str(element) for element in value)
         return str(yaml.safe_dump(value, sort_keys=False, allow_unicode=True, width=100)).rstrip()
     return str(value)
+
+
+@register.filter
+def skip_to_difference(value: Any, other: Any) -> str:
+    """Return a value as text, from shortly before its first difference from the other one."""
+    text = as_text(value)
+    pairs = zip(text, as_text(other), strict=False)
+    common_length = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+    if common_length <= 2 * CONTEXT_LENGTH:
+        return text
+    return f"…{text[common_length - CONTEXT_LENGTH :]}"

@@ -12,7 +12,7 @@ from typing import Any, get_args
 
 from django.http import QueryDict
 
-from console.authoring.importing import event_answers
+from console.authoring.importing import event_answers, repeated_imports
 from console.authoring.importing.outline import build_outline
 from registry.design import diff, skeletons
 from registry.design.merge import Conflict, Side
@@ -27,6 +27,7 @@ from registry.formats.importers.base_urls import place_base_urls
 from registry.formats.importers.defaults import remove_contradictions
 from registry.formats.importers.keyless_writes import protect_merged
 from registry.formats.importers.landscape.spellings import TYPE_OF_PROTOCOL
+from registry.formats.importers.moved_urls import align_environments
 from registry.models import Revision, System, Team, Upload
 from registry.services.authoring import starting, uploads
 from registry.support import names
@@ -232,6 +233,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
             parsed = _read(upload, effective, systems)
             guessed = importers.guess_sides(parsed) or guessed
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems)
+        repeated_imports.drop_catalog_details(document, before, systems)
         document = event_answers.apply(document, effective.topic, effective.envelope, effective.sides)
     if answers is None:
         purpose = "" if draft else document.get("overview", {}).get("purpose", "")
@@ -253,6 +255,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         document = _add_sides(document, stated, effective.sides) if asked_roles or ticked else document
     document = updates.rename_contract(document, effective.contract) if _has_one_contract(document) else document
     _assign_teams(document, effective.teams)
+    document, effective = _follow_previous_imports(draft, parsed, document, effective)
     environments = starting.load_environments()
     draft_urls = {contract.name: contract.base_urls for contract in before.contracts} if before else {}
     for imported_contract in document.get("contracts", []):
@@ -280,6 +283,20 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         conflicts=merged.conflicts,
         contradictions=answered.conflicts,
     )
+
+
+def _follow_previous_imports(
+    draft: Revision | None, parsed: ImportResult, document: dict[str, Any], answers: Answers
+) -> tuple[dict[str, Any], Answers]:
+    """Servers keep their environments, and values that no one has edited follow the file unless the user objects."""
+    if draft is None:
+        return document, answers
+    take = dict(answers.take)
+    for stored in repeated_imports.load_previous_documents(draft, parsed, document):
+        current = documents.dump(draft.record)
+        previous, document = align_environments(current, stored, document)
+        take = repeated_imports.choose_unedited(current, previous, document) | take
+    return document, replace(answers, take=take)
 
 
 def build_split_previews(preview: Preview) -> list[Preview]:

@@ -1,11 +1,12 @@
 """An import fits the catalog and the draft, and says where the record and the API description disagree."""
 
+import copy
 from typing import Any
 
 import pytest
 from django.test import Client
 
-from registry.models import Environment, Integration, Person, Revision
+from registry.models import Environment, Integration, Person, Revision, Team
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -97,10 +98,29 @@ def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     draft = revisions.start_draft(Integration.objects.get(), by=ann)
     page = upload_file(browser, STOCK.replace("count", "quantity"), url=IMPORT_INTO_DRAFT)
     assert "Where you keep the draft's value, Design disagrees with it." in text(page)
-    assert "now disagree" in text(browser.get(resubmit(browser, page, create="1").url))
+    assert "now disagree" in text(browser.get(resubmit(browser, page, all="mine", create="1").url))
     draft = Revision.objects.get(pk=draft.pk)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Renamed")
     browser.force_login(cora)
     assert "Only the API description changed, breaking." in text(browser.get("/"))
     review_page = text(browser.get("/integrations/orders-to-payments/review/"))
     assert "Design still shows the operations and schemas of 1.0." in review_page
+
+
+@pytest.mark.slow
+def test_a_second_import_preselects_the_file_where_no_one_edited(browser: Client, draft: Revision, ann: Person) -> None:
+    content = STOCK.replace("{type: object,", f"{{description: {'long ' * 150}, type: object,")
+    content = content.replace("operationId:", "summary: Read the count\n      operationId:")
+    resubmit(browser, upload_file(browser, content, url=IMPORT_INTO_DRAFT), all="theirs", create="1")
+    draft = Revision.objects.get(pk=draft.pk)
+    document = copy.deepcopy(draft.document)
+    document["contracts"][0]["operations"][-1]["summary"] = "Our words"
+    document["contracts"][0]["base_urls"] = [{"environment": "staging", "url": ADDRESS}]
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    Team.objects.update(contact="catalog@example.com")
+    content = content.replace("count", "quantity").replace(ADDRESS, f"{ADDRESS}/v2")
+    page = upload_file(browser, content, url=IMPORT_INTO_DRAFT)
+    choices = {conflict.path.rpartition(".")[2]: is_taken for conflict, is_taken in page.context["conflicts"]}
+    assert choices == {"url": True, "summary": False, "body_schema": True}
+    assert list_addresses(page) == [("staging", f"{ADDRESS}/v2")]
+    assert '"quantity"' in text(page).partition("Conflicts between")[2].partition("Changes to the draft")[0]
