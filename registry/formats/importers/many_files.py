@@ -120,6 +120,9 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
     hidden = [replace(note, file=path) for path in others for note in report_hidden_characters(folder.read_text(path))]
     losses = convert(folder.files[main.path])[1] if folder.is_converted(main.path) else []
     lost = [Note(None, "", "", loss, "left") for loss in losses]
+    for file, line, reference in main.missing_documentation[:MAX_NOTES]:
+        text = f"The documentation in {reference[:200]} is not among the files. To keep it, import the whole folder."
+        lost.append(Note(line, "", "", text, "left", "" if file == main.path else file))
     guesses = [
         Note(None, "", "", f"{reference[:200]} was not found. {path} has the same name and is used.", "guessed")
         for reference, path in list(main.guesses.items())[:MAX_NOTES]

@@ -151,7 +151,10 @@ def _read(folder: Folder, options: ImportOptions) -> ImportResult:
         imported = importers.read_folder(folder, None, options)
     for file, line, reference in imported.missing[:1]:
         message = f"line {line or 1}: refers to {reference[:200]}, which is missing"
-        raise Invalid([Problem(file, message, "Add that file, or correct the reference.")])
+        fix = "Add that file, or correct the reference."
+        if folder.is_upload and folder.main is not None:
+            fix = "Only one file was sent. Send the folder that contains both."
+        raise Invalid([Problem(file, message, fix)])
     if not imported.descriptions:
         if imported.format == "postman":
             raise Invalid([Problem(only_file, "contains a credential", "Replace it with an environment variable.")])

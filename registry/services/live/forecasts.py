@@ -31,8 +31,8 @@ class EnvironmentForecast:
     """From the values of the active override to those of the record."""
     ends_override: bool = False
     cancelled_schedule: ScheduledRelease | None = None
-    lacks_address: bool = False
-    """Whether this is production, and a contract for HTTP in a first version has no base URL there."""
+    contracts_without_address: list[str] = field(default_factory=list)
+    """The HTTP contracts of a first version that have no base URL here, if this is production."""
 
     @property
     def releases_on_approval(self) -> bool:
@@ -107,9 +107,13 @@ class Forecast:
         return hashlib.sha256(to_canonical_bytes(summary)).hexdigest() if summary else ""
 
 
-def _lacks_address(record: DesignRecord, environment: Environment) -> bool:
-    addresses = (contract.base_urls for contract in record.contracts if contract.protocol in HTTP)
-    return any(environment.slug not in {row.environment for row in rows if row.url} for rows in addresses)
+def _list_without_address(record: DesignRecord, environment: Environment) -> list[str]:
+    return [
+        contract.name or "without a name"
+        for contract in record.contracts
+        if contract.protocol in HTTP
+        and environment.slug not in {row.environment for row in contract.base_urls if row.url}
+    ]
 
 
 def forecast_approval(integration: Integration, record: DesignRecord) -> Forecast:
@@ -117,7 +121,8 @@ def forecast_approval(integration: Integration, record: DesignRecord) -> Forecas
     forecasts = [EnvironmentForecast(environment) for environment in Environment.objects.all()]
     if integration.in_force_id is None:
         for forecast in forecasts:
-            forecast.lacks_address = forecast.environment.is_production and _lacks_address(record, forecast.environment)
+            if forecast.environment.is_production:
+                forecast.contracts_without_address = _list_without_address(record, forecast.environment)
         return Forecast(forecasts)
     in_force = Release.objects.filter(integration=integration).in_force().defer("body")
     releases = {

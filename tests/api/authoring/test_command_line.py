@@ -188,3 +188,14 @@ def test_a_description_replaces_a_colleagues_edit_only_with_force(run, ann, coll
     assert Revision.objects.get(state="draft").record.contracts[0].operations[0].summary == "Ask legal"
     run("sync orders-to-payments api --force")
     assert Revision.objects.get(state="draft").record.contracts[0].operations[0].summary == "Hold an amount"
+
+
+@pytest.mark.slow
+def test_sync_of_one_file_needs_its_schemas_but_not_its_documentation(run):
+    description = "openapi: 3.1.0\ninfo: {title: Stock}\npaths: {/stock: {get: {}}}\n"
+    write_description({"api/stock.yaml": description + "x-topics: [{content: {$ref: ./start.md}}]"})
+    output = run("sync orders-to-payments api/stock.yaml")
+    assert "The documentation in ./start.md is not among the files." in output
+    assert "Harmless: " in output
+    write_description({"api/stock.yaml": description + "x-webhooks: {$ref: ./hooks.yaml}"})
+    assert "Only one file was sent." in run("sync orders-to-payments api/stock.yaml", 1)

@@ -54,7 +54,7 @@ def test_a_missing_address_in_production_is_said_before_the_first_approval(draft
     [contract] = document["contracts"]
     contract["base_urls"] = [row for row in contract["base_urls"] if row["environment"] != "production"]
     revisions.save(draft, document, by=ann, if_match=draft.etag)
-    assert notice in text(browse(ann).get(SUBMIT))
+    assert f"The contract payments-api has {notice}" in text(browse(ann).get(SUBMIT))
 
 
 def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, ada):

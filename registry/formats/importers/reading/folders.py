@@ -84,6 +84,8 @@ class MainFile:
     """References that only matched by file name, with the file that was used."""
     missing: list[tuple[str, int | None, str]] = field(default_factory=list)
     """References to files that don't exist: the referring file, its line, and the reference."""
+    missing_documentation: list[tuple[str, int | None, str]] = field(default_factory=list)
+    """The same for prose and code samples, without which the API is still complete."""
 
     def find(self, reference: str, origin: str, *, from_any_parent: bool = False) -> str | None:
         """Return the file that a reference in the file `origin` leads to."""

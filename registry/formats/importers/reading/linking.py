@@ -11,7 +11,8 @@ from .files import refuse
 from .folders import MainFile, get_stem, in_file
 from .source import Source, read_source
 
-PLAIN_TEXT = (".md", ".markdown", ".txt", ".html", ".xml", ".xsd", ".proto", ".graphql", ".csv")
+PROSE = (".md", ".markdown", ".txt", ".html")
+PLAIN_TEXT = (*PROSE, ".xml", ".xsd", ".proto", ".graphql", ".csv")
 _NOT_LOCAL = re.compile(r"""\$ref(?!["']?\s*:\s*["']#)""")
 CODE_SAMPLES = ("x-codeSamples", "x-code-samples")
 
@@ -59,7 +60,9 @@ class _Linker:
         target = self.main.find(address, file) if address else file
         if target is None:
             if ":" not in address:
-                self.main.missing.append((file, self.source.get_line((*path, "$ref")), address))
+                is_documentation = address.lower().endswith(PROSE) or any(step in CODE_SAMPLES for step in path)
+                missing = self.main.missing_documentation if is_documentation else self.main.missing
+                missing.append((file, self.source.get_line((*path, "$ref")), address))
             return reference
         if target == self.main.path:
             return f"#{fragment}"

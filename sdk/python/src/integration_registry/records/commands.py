@@ -124,8 +124,17 @@ def sync(api: Api, args: Namespace) -> int:
     breaking = [f"Breaking: {change}" for change in result["breaking_changes"] if change not in not_compared]
     for line in (*notes, *breaking, *plans.format_examples(result), *not_compared, *_describe_consumers(result)):
         print(reports.printable(line))
+    if _is_harmless(result):
+        print("Harmless: no change from the approved version breaks a recorded consumer.")
     print(f"{api.origin}/integrations/{args.integration}/descriptions/")
     return int(args.fail_on == "breaking" and bool(result["breaking_changes"]))
+
+
+def _is_harmless(descriptions: dict[str, Any]) -> bool:
+    """A first draft is compared with nothing, and older registries don't say what they couldn't compare."""
+    was_compared = "not_compared" in descriptions and not descriptions["version"].startswith("0.")
+    has_changed = bool(descriptions.get("changed") or descriptions.get("effects"))
+    return was_compared and has_changed and not descriptions["breaking_changes"]
 
 
 def _describe_consumers(descriptions: dict[str, Any]) -> list[str]:
