@@ -89,7 +89,8 @@ class Call {
   #startedAt;
   #deadline;
   #queuedMs = 0;
-  #wasAbortedLate = false;
+  /** Whether the last attempt with a result has failed. */
+  #hasFailedSoFar = false;
   attempts = 0;
   /** @type {Outcome} */
   #outcome = { status: 0 };
@@ -117,10 +118,10 @@ class Call {
     try {
       return await this.#sendAttempts(send, token);
     } catch (error) {
-      // A caller that runs out of time got a failure. One that cancels for another reason got no outcome.
+      // A caller that runs out of time got a failure. Another cancellation has the outcome of the attempts so far.
       const { signal } = this.#request.init;
       const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
-      const hasFailed = this.#wasAbortedLate || (isOwnTimeout && this.attempts > 0);
+      const hasFailed = this.#hasFailedSoFar || (isOwnTimeout && this.attempts > 0);
       if (hasFailed) this.#gate.countCall(true, performance.now() - this.#startedAt);
       throw error;
     }
@@ -168,6 +169,7 @@ class Call {
       const waitMs = computeDelayMs(this.#contract, outcome, retries++);
       if (performance.now() + waitMs >= this.#deadline) return this.#finish("time");
       if (!this.#gate.takeRetry()) return this.#finish("budget");
+      this.#hasFailedSoFar = isFailure(outcome, this.#row);
       await sleep(waitMs, signal);
     }
   }
@@ -199,7 +201,7 @@ class Call {
     } else if (timer.isQueued) {
       gate.excuse(permit, "queued", timer.startedAt);
     } else if (timer.hasHadFairTime()) {
-      this.#wasAbortedLate = true;
+      this.#hasFailedSoFar = true;
       gate.counters.timeouts++;
       gate.leave(permit, true, timer.startedAt);
     } else if (signal.reason?.name === "TimeoutError") {

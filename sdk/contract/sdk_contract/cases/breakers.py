@@ -94,6 +94,18 @@ def an_attempt_that_had_most_of_its_time_has_failed(bench: Bench, way: str) -> N
 
 
 @case("breakers", *NEEDS)
+def a_call_that_is_cancelled_after_a_failed_attempt_has_failed(bench: Bench) -> None:
+    bench.obey(retry={"max_retries": 1, "delays_ms": [1], "retry_on_statuses": [500]}, timeouts={"read_ms": 5_000})
+    bench.call()
+    bench.provider.will(500)
+    bench.provider.default_reply = HANG
+    _give_up(bench, "cancel_after_ms", 800)
+    time.sleep(0.3)  # a cancellation may take effect in another thread
+    counters = bench.stop_and_read_counters()
+    assert (counters["calls"], counters["failures"]) == (2, 1)
+
+
+@case("breakers", *NEEDS)
 def a_cancelled_download_is_measured_by_the_time_of_the_attempt(bench: Bench) -> None:
     bench.obey(circuit_breaker=TOUCHY, retry=NO_RETRIES, timeouts={"read_ms": 1_000})
     bench.provider.will(Reply(drip_s=0.05, body=b"x" * 100))

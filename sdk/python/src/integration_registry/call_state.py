@@ -37,7 +37,7 @@ class CallState:
     contract: Contract | None = None
     """The settings at the first request."""
     last_result: Answered | Failed | None = None
-    """None if the last request was rejected or cancelled, or if the program made an error."""
+    """None if the last request was rejected or cancelled before a failure, or if the program made an error."""
     is_rejected: bool = False
     is_redirected: bool = False
     """Whether the last response says that the request must go elsewhere. A 303 follows a request that was handled."""
@@ -48,7 +48,12 @@ class CallState:
 
     def cancel(self, attempt: Send) -> None:
         assert self.contract
-        self.last_result = judge_cancellation(self.contract, attempt, time.monotonic())
+        self.last_result = judge_cancellation(self.contract, attempt, time.monotonic()) or self.last_result
+
+    def end_attempt(self, result: Answered | Failed) -> None:
+        """Keep a failure, which is the call's outcome if the caller gives up before the next result."""
+        assert self.contract
+        self.last_result = result if counts_as_failure(self.contract, result) else None
 
     @property
     def origin(self) -> Origin:

@@ -334,7 +334,9 @@ def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata
                     raise
                 is_callers = caller_ends_at - command.started_at <= command.read_s + 1e-6
                 is_excused = is_callers and time.monotonic() >= caller_ends_at - DEADLINE_SLACK_S
-                command = commands.send(_read_outcome(code, trailers, is_excused=is_excused))
+                outcome = _read_outcome(code, trailers, is_excused=is_excused)
+                call.end_attempt(outcome)
+                command = commands.send(outcome)
             else:
                 assert isinstance(command, Wait)
                 yield command

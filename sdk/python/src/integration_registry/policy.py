@@ -101,6 +101,7 @@ class Policy:
                     except BaseException:
                         call.cancel(command)
                         raise
+                    call.end_attempt(result)
                 elif isinstance(command, Wait):
                     sleep(command)
                 elif credentials and signed:
@@ -132,6 +133,7 @@ class Policy:
                     except BaseException:
                         call.cancel(command)
                         raise
+                    call.end_attempt(result)
                 elif isinstance(command, Wait):
                     await sleep_async(command)
                 elif credentials and signed:

@@ -230,9 +230,10 @@ final class CallProgress {
     isDone = true;
   }
 
-  /** Counts a finished call, or gives back the permit of a cancelled one. */
+  /** Counts the call, unless it was cancelled before any attempt had failed. */
   void close() {
     leaveQueue();
+    boolean hasFailedSoFar = hasFailed;
     // The timeouts of Reactor, of a future and of an executor all arrive as cancellations.
     boolean hasTimedOut = permit != null && hasHadFairTime();
     if (hasTimedOut) {
@@ -240,7 +241,7 @@ final class CallProgress {
     } else if (permit != null) {
       excuseAttempt(Gate.Excuse.CANCELLED);
     }
-    if (isDone || hasTimedOut) {
+    if (isDone || hasTimedOut || hasFailedSoFar) {
       gate.countCall(hasFailed, System.nanoTime() - startedAt);
     }
   }
