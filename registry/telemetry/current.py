@@ -33,6 +33,7 @@ class Doubt(StrEnum):
     VANISHED = "vanished"
     UNREAD = "unread"
     SAMPLED = "sampled"
+    CANCELLED = "cancelled"
 
 
 _REASONS: dict[str, str] = {
@@ -43,6 +44,7 @@ _REASONS: dict[str, str] = {
     Doubt.VANISHED: "The consumer's metrics have vanished.",
     Doubt.UNREAD: "The telemetry server isn't being read.",
     Doubt.SAMPLED: "Some or all of its calls only show in sampled traces, or as connections.",
+    Doubt.CANCELLED: "The consumer ends its calls before the signed timeout, and none has succeeded lately.",
 }
 
 

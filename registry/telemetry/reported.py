@@ -47,6 +47,11 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float, ends_s: float) -> R
     return reading
 
 
+def has_recent_success(minutes: Sequence[Minute], reported_s: float) -> bool:
+    """Look at the minute of the last report, and in its first half also at the one before."""
+    return any(minute.calls > minute.failures and minute.starts_s > reported_s - 90 for minute in minutes)
+
+
 def find_failing_since(minutes: Sequence[Minute]) -> float:
     """Return the start of the latest run of failing minutes, or 0. `minutes` has the newest first."""
     since_s = 0.0

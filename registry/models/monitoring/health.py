@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, Self
 
@@ -11,7 +11,7 @@ from django.db.models import Q, Value
 from django.utils import timezone
 
 from registry.telemetry import reported
-from registry.telemetry.current import WINDOW_S, Doubt, Reading, add_up
+from registry.telemetry.current import SDK, WINDOW_S, Doubt, Reading, add_up
 
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment
@@ -42,7 +42,8 @@ _HEALTH = f"""
                 count(*) FILTER (WHERE reported_at >= asked.reported_since
                     AND breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')),
                 min(coalesce(breaker.value ->> 'opened_at', breaker.value ->> 'since'))
-                    FILTER (WHERE breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')))
+                    FILTER (WHERE breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')),
+                bool_or(reported_at >= asked.reported_since AND breaker.value ? 'caller_timeout_ms'))
             FROM registry_instancereport LEFT JOIN LATERAL jsonb_each(breakers) breaker ON true
             WHERE {_OWN_ROWS} AND reported_at >= least(asked.starts_at, asked.reported_since)
             GROUP BY environment_id, breaker.key),
@@ -115,7 +116,8 @@ class Health:
 def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
     # The first reports of the window have calls from before it, on average of half their interval.
     starts_s = selected["starts_s"] - REPORT_EVERY_SECONDS / 2
-    readings = _parse_observed(selected["observed"])
+    observed_readings = _parse_observed(selected["observed"])
+    readings = dict(observed_readings)
     reported_s: dict[int, float] = {}
     for environment_id, _, at_s, *_ in selected["reports"]:
         reported_s[environment_id] = max(at_s, reported_s.get(environment_id, 0))
@@ -129,13 +131,26 @@ def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
         # While few instances have an SDK, telemetry knows more.
         if observed is None or 2 * attempts >= observed.calls or reading.rank[:2] > observed.rank[:2]:
             readings[place] = reading
-    for environment_id, contract, at_s, count, open_count, opened_at in selected["reports"]:
+    for environment_id, contract, at_s, count, open_count, opened_at, ends_calls_early in selected["reports"]:
         if contract and count:
-            reading = readings.setdefault((environment_id, contract), reported.read_minutes((), starts_s, at_s))
+            place = environment_id, contract
+            reading = readings.setdefault(place, reported.read_minutes((), starts_s, at_s))
+            if ends_calls_early and reading.source == SDK and not reading.is_broken:
+                has_success = reported.has_recent_success(minutes_by_place[place], at_s)
+                reading = readings[place] = _question(reading, observed_readings.get(place), has_success=has_success)
             reading.breakers, reading.open_breakers = count, open_count
             if open_count and not (reading.has_many_failures and reading.failing_since_s):
                 reading.failing_since_s = min(datetime.fromisoformat(opened_at).timestamp(), at_s)
     return readings
+
+
+def _question(reading: Reading, observed: Reading | None, *, has_success: bool) -> Reading:
+    """An SDK leaves out calls that its service cancels early, so its counts can't show that all is well."""
+    if observed and observed.is_broken:
+        return observed
+    if has_success:
+        return reading
+    return replace(reading, doubt=Doubt.CANCELLED)
 
 
 def _parse_observed(rows: list[Any]) -> dict[Place, Reading]:

@@ -150,7 +150,7 @@ def _check_circuit_breakers(health: Health, environment: Environment) -> Check:
 
 def _check_observed_errors(health: Health, revision: Revision, environment: Environment) -> list[Check]:
     """Check the current readings. There is no such check if no SDK counts calls and telemetry never had them."""
-    readings = [reading for reading in health.readings if reading.calls or reading.source != SDK]
+    readings = [reading for reading in health.readings if reading.calls or reading.doubt or reading.source != SDK]
     if not readings:
         return []
     stated_percent = revision.record.sla.error_rate_percent

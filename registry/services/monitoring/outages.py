@@ -38,7 +38,8 @@ _SUSPECTS = """
         HAVING sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
         UNION ALL
         SELECT integration_id, environment_id, 'failing' FROM registry_instancereport
-        WHERE reported_at >= %(reported_since)s AND breakers @? '$.*.state ? (@ like_regex "open")'
+        WHERE reported_at >= %(reported_since)s
+            AND breakers @? '$.* ? (@.state like_regex "open" || exists(@.caller_timeout_ms))'
     ) suspect JOIN registry_environment environment ON environment.id = environment_id
     GROUP BY integration_id ORDER BY min(concern), bool_or(is_production) DESC, integration_id LIMIT %(limit)s
 """

@@ -5,10 +5,21 @@ from datetime import timedelta
 
 import pytest
 import yaml
+from django.db.models import F
 from django.utils import timezone
 
 from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
-from registry.models import Comment, NameRule, Notice, Observation, Release, Revision, System
+from registry.models import (
+    Comment,
+    InstanceReport,
+    NameRule,
+    Notice,
+    Observation,
+    Release,
+    Revision,
+    System,
+    TrafficMinute,
+)
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
 from registry.services.monitoring import designs, health_history, periods
@@ -258,6 +269,22 @@ def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved
     checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
     assert checks["observed_errors"].state == state
     assert checks["observed_errors"].text.startswith(f"SDK reports: {failed} % of 100 calls failed in Production from")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("quiet_minutes", "observed_share", "state", "words"),
+    [(0, 0, "passed", "0 % of"), (2, 0, "failed", "ends its calls before"), (0, 0.5, "failed", "50 % of")],
+)
+def test_calls_that_a_service_cancels_hide_no_outage(approved, production, quiet_minutes, observed_share, state, words):
+    observe(Calls(failure_share=observed_share))
+    report_minutes((100_000, 0, "closed"))
+    TrafficMinute.objects.update(minute=F("minute") - timedelta(minutes=quiet_minutes))
+    report = InstanceReport.objects.get()
+    report.breakers["payments-api"]["caller_timeout_ms"] = 500
+    report.save()
+    checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
+    assert (checks["observed_errors"].state, words in checks["observed_errors"].text) == (state, True)
 
 
 @pytest.mark.slow
