@@ -40,10 +40,9 @@ class Management:
         samples = (statistics.get(f"{event}_details") or {}).get("samples", ())
         return int(min((sample["sample"] for sample in samples), default=statistics.get(event, 0)))
 
-    def count_undelivered(self, name: str, *, seconds_ago: int = 0) -> int:
-        """Count the messages that were published until then, and haven't reached a consumer by now."""
-        delivered_count = self.count_events(name, "deliver_get") - self.count_events(name, "redeliver")
-        return self.count_events(name, "publish", seconds_ago=seconds_ago) - delivered_count
+    def count_first_deliveries(self, name: str, *, seconds_ago: int = 0) -> int:
+        delivery_count = self.count_events(name, "deliver_get", seconds_ago=seconds_ago)
+        return delivery_count - self.count_events(name, "redeliver", seconds_ago=seconds_ago)
 
     def count_messages(self, name: str) -> int:
         """Count those that wait and those that aren't acknowledged. Unlike the statistics, this asks the queue."""

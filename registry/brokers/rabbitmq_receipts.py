@@ -30,10 +30,22 @@ def record_counts(management: Management, queues: Sequence[str]) -> str:
     counts = []
     for queue in queues[:MAX_QUEUES]:
         with suppress(BrokerError):
-            ready_count = management.fetch_queue(queue).get("messages_ready") or 0
-            dropped_count = max(0, management.count_undelivered(queue) - ready_count)
+            dropped_count = _estimate_dropped(management, queue)
             counts.append(f"{_abbreviate(queue)}{management.count_events(queue, 'ack')}/{dropped_count}")
     return " ".join(counts)
+
+
+def _estimate_dropped(management: Management, queue: str) -> int:
+    """Return how many more messages were published than delivered or still waiting.
+
+    That can be negative, because RabbitMQ doesn't count every arrival as published. The newest deliveries are no
+    sign of this: their publisher may not have reported yet.
+    """
+    published_count = management.count_events(queue, "publish")
+    ready_count = int(management.fetch_queue(queue).get("messages_ready") or 0)
+    latest_estimate = max(0, published_count - management.count_first_deliveries(queue) - ready_count)
+    upper_bound = published_count - management.count_first_deliveries(queue, seconds_ago=2 * SAMPLE_SECONDS)
+    return min(latest_estimate, upper_bound)
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +105,8 @@ class QueueState:
 
     def _has_dropped_since(self, message: SentMessage) -> bool:
         _, dropped_before = self._parse_counts(message.position)
-        return self.management.count_undelivered(self.name, seconds_ago=SAMPLE_SECONDS) > dropped_before
+        published_count = self.management.count_events(self.name, "publish", seconds_ago=SAMPLE_SECONDS)
+        return published_count - self.management.count_first_deliveries(self.name) > dropped_before
 
     def _parse_counts(self, position: str) -> tuple[int | None, int]:
         """Return how many messages the queue had acknowledged and dropped."""

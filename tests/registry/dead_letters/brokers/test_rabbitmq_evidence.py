@@ -8,6 +8,7 @@ import httpx
 import pytest
 
 from registry.brokers import rabbitmq_receipts
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import consumption
 from registry.models import Broker, DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem
 from tests.console.browsing import text
@@ -49,6 +50,19 @@ class Shop:
         )
         DeadLetterSource.objects.update(returns_within_seconds=2)
         on_call.work_until(lambda: DeadLetter.objects.count() == count)
+
+    def process_delayed(self, count):
+        """RabbitMQ doesn't count a message that comes from a delay queue as published."""
+        delay = f"delay.{self.name}"
+        self.declare(delay, delay, {"x-message-ttl": 0, "x-dead-letter-exchange": self.name})
+        for _ in range(count):
+            self.channel.basic_publish(delay, self.name, "delayed")
+        on_call.work_until(lambda: self.channel.queue_declare(self.queue, passive=True).method.message_count == count)
+        self.channel.basic_ack(self.receive()[-1].delivery_tag, multiple=True)
+        broker = Broker.objects.get()
+        on_call.work_until(
+            lambda: connections.open_management(broker).count_events(self.queue, "ack", seconds_ago=15) == count
+        )
 
     def retry(self):
         dialog = on_call.retry(self.browser)
@@ -113,10 +127,13 @@ def test_messages_that_vanish_between_two_checks_are_never_done(shop, monkeypatc
     assert "3 of 3 sent, result unknown" in text(on_call.open_retry(shop.browser))
 
 
-def test_acknowledgement_of_a_later_message_does_not_hide_a_purge(shop, monkeypatch):
+@pytest.mark.parametrize("uncounted", [0, 3])
+def test_acknowledgement_of_a_later_message_does_not_hide_a_purge(shop, monkeypatch, uncounted):
     monkeypatch.setattr(rabbitmq_receipts, "PROMPT_TIME", timedelta(0))
     monkeypatch.setattr(consumption, "COUNT_DELAY", timedelta(seconds=20))
     shop.fail(1)
+    if uncounted:
+        shop.process_delayed(uncounted)
     shop.retry()
     shop.channel.queue_purge(shop.queue)
     shop.channel.basic_publish(shop.name, shop.name, "another order")
