@@ -1,5 +1,6 @@
 """What the tests of the SDKs for Java and Node.js share."""
 
+import fcntl
 import os
 import re
 import subprocess
@@ -27,8 +28,11 @@ def install_node_packages() -> Path:
     require_node()
     sdk = PROJECT / "sdk" / "node"
     modules = sdk / "node_modules"
-    if not modules.exists() or modules.stat().st_mtime < (sdk / "package-lock.json").stat().st_mtime:
-        run_command(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], sdk)
+    with (sdk / "package.json").open() as lock:
+        # Another test process may be in the middle of installing.
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not modules.exists() or modules.stat().st_mtime < (sdk / "package-lock.json").stat().st_mtime:
+            run_command(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], sdk)
     return modules
 
 

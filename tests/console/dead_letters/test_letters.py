@@ -121,7 +121,9 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
     ledger.move(parked, State.PARKED, by=oncall)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     list_url = reverse("letters", args=[source.pk])
-    assert "ValueError No open messages. Change state… of all messages of ValueError 0 1" in text(client.get(address))
+    assert "ValueError No message waits for a retry. Change state… of all messages of ValueError 0 1" in text(
+        client.get(address)
+    )
     assert "Retry… messages" not in text(client.get(address))
     letters.create_letter(source, error_class="ValueError")
     assert "Retry… messages of ValueError" in text(client.get(address))
@@ -379,7 +381,7 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
     assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in page_text
     assert "Teapot Not covered by the design." in page_text
-    assert "Old No open messages." in page_text
+    assert "Old No message waits for a retry." in page_text
 
 
 def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: Person, by_ann: Client) -> None:
