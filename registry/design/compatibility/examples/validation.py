@@ -13,7 +13,7 @@ from referencing.exceptions import Unresolvable
 
 from ...definitions import schemas
 from ...definitions.proto.tree import INTEGERS
-from ..budget import spend
+from ..budget import TooComplex, spend
 from ..documents import Document, as_dict
 
 MAX_STEPS = 5_000
@@ -52,11 +52,14 @@ class Validator:
         self._class.evolve = attrs.evolve
 
     def list_errors(self, schema: Any, value: Any) -> list[ValidationError]:
-        """Raises Unconfirmed."""
+        """Raises Unconfirmed or TooComplex."""
         try:
             with schemas.limit_steps(MAX_STEPS) as (_, skipped_patterns):
                 errors = list(self._class(schema, registry=Registry()).iter_errors(value))
-        except (*INVALID_SCHEMA, schemas.TooManySteps, RecursionError, Unresolvable) as error:
+        except schemas.TooManySteps as error:
+            # Further values would use up the budget in the same way.
+            raise TooComplex from error
+        except (*INVALID_SCHEMA, RecursionError, Unresolvable) as error:
             raise Unconfirmed from error
         if skipped_patterns:
             raise Unconfirmed
