@@ -196,9 +196,9 @@ const ONE_CONNECTION = {
 for (const [name, prepare] of Object.entries(ONE_CONNECTION)) {
   test(`${name}: the wait for a connection counts only against the total time`, async (t) => {
     const { endpoint } = await serve(t);
-    const timeouts = { read_ms: 700, total_ms: 1_500 };
+    const timeouts = { read_ms: 700, total_ms: 3_000 };
     const integration = await openIntegration({ endpoint, timeouts, circuit_breaker: TOUCHY });
-    const outcomes = await Promise.allSettled(Array.from({ length: 30 }, prepare(integration)));
+    const outcomes = await Promise.allSettled(Array.from({ length: 60 }, prepare(integration)));
     assert.equal(outcomes[7].value.status, 200);
     // A call that ends frees the connection, so some others get it just before their own end.
     assert.ok(outcomes.some(({ reason }) => reason?.message.includes("the request was not sent")));
