@@ -2,6 +2,7 @@
 
 import json
 from datetime import timedelta
+from typing import Any
 
 import pytest
 from django.urls import reverse
@@ -178,8 +179,8 @@ NO_CONVENTIONS = dict.fromkeys((*FAILURE_CONVENTIONS, "id_header"), "")
 
 def test_rascal_message_shows_its_error_and_gets_its_tries_again():
     route = {"originalRoutingKey": "order.placed", "restoreRoutingHeaders": True}
-    table = route | {"error": {"message": "No tax table"}, "recovery": {"billing": {"immediateNack": True}}}
-    death = ("x-death", [{"queue": "billing", "reason": "rejected"}])
+    table: Any = route | {"error": {"message": "No tax table"}, "recovery": {"billing": {"immediateNack": True}}}
+    death: Any = ("x-death", [{"queue": "billing", "reason": "rejected"}])
     payload = PlainPayload(b"{}", (("rascal", table), death))
     assert conventions.read_failure(DeadLetterSource(**NO_CONVENTIONS), payload).message == "No tax table"
     assert messages.reset_retries(payload).headers == (("rascal", route), death)
