@@ -12,7 +12,7 @@ from django.shortcuts import render
 from django.template import loader
 from django.views.decorators.csrf import requires_csrf_token
 
-from console.form_pages import Link
+from console.forms.form_pages import Link
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed

@@ -6,7 +6,7 @@ from django.http import HttpResponseBase
 from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
-from console import demo, history_charts, inbox, list_exports, overview, redirects, search
+from console import demo, redirects, search
 from console.accounts import (
     access,
     account,
@@ -39,6 +39,7 @@ from console.authoring import (
 )
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import custom_fields, editing, environments, landscape, systems, teams, topics
+from console.charts import history_charts
 from console.dead_letters import (
     brokers,
     bulk_actions,
@@ -55,6 +56,9 @@ from console.dead_letters import (
 )
 from console.document import block_views, commands, old_addresses
 from console.document import page as document
+from console.inbox import inbox
+from console.integration import overview
+from console.lists import list_exports
 from console.live import dialects, live, overrides, releases, rollouts
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks

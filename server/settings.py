@@ -98,7 +98,7 @@ WSGI_APPLICATION = "server.wsgi.application"
 
 TEMPLATES = [
     {
-        "BACKEND": "console.templating.VisibleTemplates",
+        "BACKEND": "console.text.templating.VisibleTemplates",
         "NAME": "django",
         "DIRS": [PROJECT / "templates"],
         "APP_DIRS": True,
@@ -235,7 +235,7 @@ DATA_UPLOAD_MAX_MEMORY_SIZE = 2 * 1024 * 1024
 DATA_UPLOAD_MAX_NUMBER_FIELDS = 20_000
 # Uploads are kept in memory up to the maximum size of an import, and discarded beyond that. None is written to disk.
 DATA_UPLOAD_MAX_NUMBER_FILES = 10_000
-FILE_UPLOAD_HANDLERS = ["console.uploads.BoundedUploadHandler"]
+FILE_UPLOAD_HANDLERS = ["console.forms.uploads.BoundedUploadHandler"]
 
 # --- language and files ------------------------------------------------------------------------------------------
 

@@ -11,10 +11,10 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
-from console import resent_forms
 from console.accounts import security
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.current_user import get_user
+from console.forms import resent_forms
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Delegation, Person, Token

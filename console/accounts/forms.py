@@ -6,7 +6,7 @@ from typing import Any
 from django import forms
 from django.utils import timezone
 
-from console.forms import SlugChoiceField
+from console.forms.common import SlugChoiceField
 from registry.access import permissions
 from registry.models import Environment, Person, System
 

@@ -8,9 +8,9 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
-from console import form_pages
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.services.accounts import links, passwords
 from registry.support.errors import Conflict, NotAllowed

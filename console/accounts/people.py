@@ -13,10 +13,10 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console import form_pages
 from console.accounts import access, people_forms, session
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Review, Team, paginate

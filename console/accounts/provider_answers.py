@@ -9,9 +9,9 @@ from django.db.models import Q
 from django.http import HttpResponse
 from django.shortcuts import redirect
 
-from console import form_pages
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.forms import form_pages
+from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import ProviderAnswer

@@ -15,11 +15,11 @@ from django.urls import reverse
 from django.utils.text import Truncator
 from django.views.decorators.http import require_POST
 
-from console import form_pages
 from console.accounts import session, single_sign_on, user_agents
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn

@@ -13,10 +13,10 @@ from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from console import form_pages
 from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors

@@ -13,11 +13,11 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_POST
 
-from console import form_pages
 from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, PasskeyForm
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on

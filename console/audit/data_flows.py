@@ -7,7 +7,7 @@ from django.http.response import HttpResponseBase
 from django.shortcuts import render
 from django.utils import timezone
 
-from console import list_exports, listings
+from console.lists import list_exports, listings
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.classification import FILTER_VALUES, PERSONAL, UNCLASSIFIED

@@ -6,7 +6,7 @@ from django.http.response import HttpResponseBase
 
 from console.audit import log_filters
 from console.current_user import get_user
-from console.list_exports import Row, make_writer
+from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event

@@ -9,8 +9,8 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
+from console.forms.uploads import read_files
 from console.requests import PageRequest
-from console.uploads import read_files
 from registry.design.attached_files import SVG
 from registry.services.authoring import attachments, revisions, uploads
 from registry.support.errors import Invalid

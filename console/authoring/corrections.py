@@ -8,9 +8,10 @@ from django.http import HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from console import deletion_page, form_pages, subject
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import deletion_page, form_pages
+from console.forms.form_pages import FormData, Link
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Integration

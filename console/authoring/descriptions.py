@@ -10,8 +10,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console import subject
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from registry.design.diff import compare
 from registry.formats import importers

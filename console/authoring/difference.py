@@ -2,9 +2,9 @@
 
 from django.http import HttpResponse
 
-from console import subject
-from console.comparison_page import render_comparison
+from console.comparisons.comparison_page import render_comparison
 from console.document.description_changes import list_description_changes
+from console.integration import subject
 from console.requests import PageRequest
 from registry.models import Version, to_version
 from registry.services.authoring import verdicts

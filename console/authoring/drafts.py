@@ -4,9 +4,9 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.urls import reverse
 
-from console import subject
 from console.current_user import get_user
-from console.form_pages import Link
+from console.forms.form_pages import Link
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Integration, Revision

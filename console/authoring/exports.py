@@ -8,7 +8,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.vary import vary_on_headers
 
-from console import subject
+from console.integration import subject
 from console.requests import PageRequest
 from registry.formats import exporters
 from registry.formats.exporters.markdown import Cover

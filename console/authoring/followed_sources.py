@@ -6,11 +6,11 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
-from console import subject
 from console.authoring.descriptions import build_list_url
 from console.current_user import get_user
-from console.form_pages import Link
-from console.forms import add_form_errors
+from console.forms.common import add_form_errors
+from console.forms.form_pages import Link
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import FollowedSource, Integration, Person

@@ -8,11 +8,11 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console import subject
 from console.authoring import timeline
 from console.authoring.drafts import render_no_draft
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import labels

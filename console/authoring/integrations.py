@@ -5,10 +5,11 @@ from typing import Any, get_args
 
 from django.http import HttpResponse
 
-from console import list_pages, status
 from console.current_user import get_user
-from console.list_pages import MAX_CHOICES, Choice
-from console.listings import INTEGRATIONS, ListQuery
+from console.integration import status
+from console.lists import list_pages
+from console.lists.list_pages import MAX_CHOICES, Choice
+from console.lists.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import labels

@@ -11,8 +11,8 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console.current_user import get_user
-from console.listings import INTEGRATIONS, ListQuery
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions, scoping
 from registry.design.record.findings import Problem

@@ -8,8 +8,8 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console import subject
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.custom_values import parse_date

@@ -7,8 +7,8 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
-from console.listings import LISTINGS, Listing, ListQuery
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.listings import LISTINGS, Listing, ListQuery
 from console.requests import PageRequest
 from registry.models import ListPreference, SavedView
 from registry.services.authoring import lists

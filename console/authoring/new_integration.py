@@ -12,10 +12,10 @@ from django.views.decorators.http import require_http_methods
 
 from console.authoring.importing import imports
 from console.current_user import get_user
-from console.form_pages import FormData
-from console.forms import add_form_errors
+from console.forms.common import add_form_errors
+from console.forms.form_pages import FormData
+from console.forms.uploads import has_upload
 from console.requests import PageRequest
-from console.uploads import has_upload
 from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record import documents

@@ -7,7 +7,7 @@ from django.shortcuts import render
 from django.views.decorators.clickjacking import xframe_options_sameorigin
 from django.views.decorators.http import require_POST, require_safe
 
-from console import subject
+from console.integration import subject
 from console.requests import PageRequest
 from console.templatetags.notes import note_html
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from console.sealing import seal, unseal
+from console.forms.sealing import seal, unseal
 from registry.design.merge import MergeResult, Side, merge
 from registry.design.record import documents
 from registry.models import Person, Revision

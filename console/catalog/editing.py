@@ -10,10 +10,10 @@ from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
-from console import deletion_page, form_pages
 from console.catalog.forms import EnvironmentForm, SystemForm, TeamForm
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import deletion_page, form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem

@@ -8,7 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console.current_user import get_user
-from console.listings import read_cursor
+from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, Integration, Page, Release, count_capped, paginate

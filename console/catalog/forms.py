@@ -4,7 +4,7 @@ from typing import Any
 
 from django import forms
 
-from console.forms import SLUG_HELP, SlugChoiceField
+from console.forms.common import SLUG_HELP, SlugChoiceField
 from registry.design.custom_values import KINDS, Definition
 from registry.models import CustomField, Environment, Membership, Person, System, Team
 

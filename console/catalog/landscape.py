@@ -11,8 +11,8 @@ from django.utils.safestring import mark_safe
 from console.catalog import landscape_health, landscape_selection
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
-from console.list_pages import Menu
-from console.listings import clean_param
+from console.lists.list_pages import Menu
+from console.lists.listings import clean_param
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType

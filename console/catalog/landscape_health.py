@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from console import status
+from console.integration import status
 from registry.formats.exporters.landscape import Graph, LineStatus, Link
 from registry.models import Integration
 from registry.models.monitoring.health import Health

@@ -5,8 +5,8 @@ from typing import Any
 
 from django.urls import reverse
 
-from console import status
 from console.catalog.landscape_map import build_url
+from console.integration import status
 from registry.formats.exporters.landscape import Agreement, Graph, Link, Place
 
 

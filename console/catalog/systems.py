@@ -7,9 +7,10 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 from django.utils import timezone
 
-from console import list_pages, status
 from console.current_user import get_user
-from console.listings import SYSTEMS, ListQuery
+from console.integration import status
+from console.lists import list_pages
+from console.lists.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import (

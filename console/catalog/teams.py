@@ -6,9 +6,10 @@ from django.db.models import Count, OuterRef, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
-from console import list_pages, status
 from console.current_user import get_user
-from console.listings import TEAMS, ListQuery
+from console.integration import status
+from console.lists import list_pages
+from console.lists.listings import TEAMS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import IndexedParty, Integration, Page, Review, System, Team, count_capped, paginate

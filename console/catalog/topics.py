@@ -6,8 +6,8 @@ from typing import Any, get_args
 from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
-from console import list_pages
-from console.listings import EVENTS, TOPICS, ListQuery
+from console.lists import list_pages
+from console.lists.listings import EVENTS, TOPICS, ListQuery
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.topics import TopicKind

@@ -10,7 +10,7 @@ from django.views.decorators.cache import never_cache
 from console.current_user import get_user
 from console.dead_letters.forms import BrokerForm
 from console.dead_letters.retry_dialog import get_dialog_url
-from console.forms import add_form_errors
+from console.forms.common import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters.connecting import connections

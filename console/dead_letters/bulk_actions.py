@@ -16,7 +16,7 @@ from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import get_readable_source
 from console.dead_letters.statuses import STATUSES
 from console.error_pages import get_status
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation

@@ -7,10 +7,11 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 
-from console import charts, visible_text
+from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
 from console.requests import PageRequest
+from console.text import visible_text
 from registry.access import permissions
 from registry.dead_letters import trends
 from registry.dead_letters.advice import STILL_FAILING, advise
@@ -51,7 +52,7 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     context = {
         "source": letter_source,
         "group": letter_group,
-        "trend": charts.draw_trend(trend, with_axes=True),
+        "trend": small_charts.draw_trend(trend, with_axes=True),
         "is_failing": quiet_for < STILL_FAILING,
         "newest": newest,
         "content": content,

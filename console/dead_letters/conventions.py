@@ -11,8 +11,8 @@ from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.dead_letters.retry_dialog import get_dialog_url
-from console.forms import add_form_errors
-from console.numbers import parse_number
+from console.forms.common import add_form_errors
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import sources

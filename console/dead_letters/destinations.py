@@ -15,8 +15,8 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.dead_letters.retry_dialog import get_dialog_url
-from console.forms import add_form_errors
-from console.numbers import parse_number
+from console.forms.common import add_form_errors
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS

@@ -14,8 +14,8 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
-from console.forms import add_form_errors
-from console.listings import clean_param
+from console.forms.common import add_form_errors
+from console.lists.listings import clean_param
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS, BrokerError

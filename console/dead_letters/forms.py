@@ -7,8 +7,8 @@ from django import forms
 from django.conf import settings
 from django.http import QueryDict
 
-from console.forms import SLUG_HELP
-from console.numbers import parse_number
+from console.forms.common import SLUG_HELP
+from console.forms.numbers import parse_number
 from registry.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment

@@ -9,7 +9,7 @@ from django.shortcuts import get_object_or_404, redirect
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import causes
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource

@@ -14,14 +14,14 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console import visible_text
 from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
 from console.dead_letters.letters import ACTIONS, find_clauses
 from console.error_pages import get_status, list_problems, render_error
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
+from console.text import visible_text
 from registry.access import permissions
 from registry.dead_letters import actions, edits, failure_headers, sources
 from registry.dead_letters.content import contents

@@ -8,11 +8,11 @@ from urllib.parse import urlencode
 from django.db.models import Exists, OuterRef, Q
 from django.http import QueryDict
 
-from console import visible_text
 from console.dead_letters import statuses
-from console.list_pages import MAX_CHOICES, Choice
-from console.listings import clean_param
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.list_pages import MAX_CHOICES, Choice
+from console.lists.listings import clean_param
+from console.text import visible_text
 from registry.dead_letters import sources
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.design.record.findings import Problem

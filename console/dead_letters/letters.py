@@ -18,13 +18,13 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 from django_htmx.http import HttpResponseClientRefresh
 
-from console import charts
+from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters import grouping, letter_filters, letters_export, statuses
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import get_status, list_problems, render_error
-from console.listings import read_cursor
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import actions, edits, trends
@@ -89,7 +89,9 @@ def dead_letters(request: PageRequest) -> HttpResponse:
     rows = list(queryset.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
     context = {
         "sources": rows[:MAX_SOURCES],
-        "charts": {key: charts.draw_day(counts) for key, counts in trends.load_depths(row.pk for row in rows).items()},
+        "charts": {
+            key: small_charts.draw_day(counts) for key, counts in trends.load_depths(row.pk for row in rows).items()
+        },
         "is_cut": len(rows) > MAX_SOURCES,
         "counted_up_to": MAX_COUNT,
     }
@@ -116,15 +118,15 @@ def source(request: PageRequest, source: int) -> HttpResponse:
     context = {
         "source": letter_source,
         "risk": reading_modes.describe_risk(letter_source, letter_source.mode),
-        "depths": charts.draw_depths(levels),
-        "oldest": charts.draw_ages(levels),
-        "ages": [(name, count, charts.draw_share(count, peak)) for name, count in ages] if peak else [],
+        "depths": small_charts.draw_depths(levels),
+        "oldest": small_charts.draw_ages(levels),
+        "ages": [(name, count, small_charts.draw_share(count, peak)) for name, count in ages] if peak else [],
         "page": page,
         "is_by_time": is_by_time,
         "groupings": grouping.GROUPINGS,
         "breakdown": grouping.load_breakdown(letter_source, column) if column in grouping.GROUPINGS else None,
         "trends": {
-            key: charts.draw_trend(trend)
+            key: small_charts.draw_trend(trend)
             for key, trend in trends.load_group_trends(row.pk for row in page.rows).items()
         },
         "has_error_table": route.has_error_table,

@@ -7,7 +7,7 @@ from django.db.models import QuerySet
 from django.http.response import HttpResponseBase
 
 from console.current_user import get_user
-from console.list_exports import Row, make_writer
+from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.dead_letters.content import content_export
 from registry.models import DeadLetter, DeadLetterSource

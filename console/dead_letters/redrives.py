@@ -14,8 +14,8 @@ from console.current_user import get_user
 from console.dead_letters import redrive_progress
 from console.dead_letters.forms import read_line, read_rate
 from console.error_pages import describe_error, get_status
-from console.listings import read_cursor
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import actions

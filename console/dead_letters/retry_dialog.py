@@ -15,7 +15,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import read_line, read_rate
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
 from console.error_pages import get_status, list_problems
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import edits

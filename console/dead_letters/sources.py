@@ -9,13 +9,13 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console import subject
 from console.current_user import get_user
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.dead_letters.retry_dialog import get_dialog_url
 from console.error_pages import describe_error, get_status
-from console.forms import add_form_errors
-from console.numbers import parse_number
+from console.forms.common import add_form_errors
+from console.forms.numbers import parse_number
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import designs, guarantees

@@ -3,11 +3,11 @@
 from collections.abc import Callable, Mapping, Set
 from typing import TypeVar
 
-from console import sealing
 from console.document import pasting, typed_values
 from console.document.block_form import BlockForm
 from console.document.nodes import Node
 from console.document.pickers import Names
+from console.forms import sealing
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
 from registry.design.record.base import MAX_LIST_LENGTH

@@ -5,11 +5,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from console import sealing
 from console.document import typed_values
 from console.document.nodes import Node
 from console.document.pickers import Names
 from console.document.places import Place, Step
+from console.forms import sealing
 from registry.design import merge
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import MAX_LIST_LENGTH

@@ -7,7 +7,6 @@ from django.shortcuts import redirect
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
-from console import discussion
 from console.authoring import drafts, saving
 from console.current_user import get_user
 from console.document import actions, page, rendering, shortcuts, typed_values, undoing
@@ -15,6 +14,7 @@ from console.document.block_form import BlockForm, Clash
 from console.document.drawing import Drawing
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
+from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import addresses

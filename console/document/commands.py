@@ -9,11 +9,11 @@ from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect
 from django.views.decorators.http import require_POST
 
-from console import discussion
 from console.current_user import get_user
 from console.document import adding, page, undoing
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
+from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import addresses, documents

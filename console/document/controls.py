@@ -6,7 +6,7 @@ from django.utils.safestring import SafeString
 
 from console.document.drawing import Drawing
 from console.document.nodes import Node
-from console.visible_text import describe_invisible
+from console.text.visible_text import describe_invisible
 
 _NAMES_WITH_EFFECTS = ("path", "delays_ms", "idempotency_header")
 

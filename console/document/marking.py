@@ -9,12 +9,12 @@ from collections.abc import Sequence
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console import highlight
 from console.changes import lines, words
 from console.changes.html import LineBudget
 from console.document.nodes import Node
 from console.document.sheet import Sheet
 from console.document.wording import format_value
+from console.text import highlight
 
 MIN_WORDS = 4
 """Shorter texts are shown in full, which is easier to read than marked words."""

@@ -6,8 +6,8 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
-from console import subject
 from console.document.links import build_field_url, build_section_url
+from console.integration import subject
 from console.requests import PageRequest
 from registry.design.record import SECTIONS
 

@@ -6,7 +6,6 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
-from console import subject
 from console.authoring import descriptions, drafts, exports, presence
 from console.current_user import get_user
 from console.document import rendering, undoing
@@ -15,6 +14,7 @@ from console.document.block_form import BlockForm
 from console.document.links import build_section_url
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
+from console.integration import subject
 from console.requests import PageRequest
 from registry.design.record.findings import Severity
 from registry.formats.exporters.html_page import build_page_css

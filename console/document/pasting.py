@@ -11,7 +11,7 @@ from console.document.columns import Column, normalize_label, parse_cell, parse_
 from console.document.nodes import Node
 from console.document.pickers import MODELS, Names
 from console.fields.specs import Spec, get_specs
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
 from registry.design.quantities.plurals import format_count
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.formats.importers.documents.phrases import find_choice

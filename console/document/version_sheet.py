@@ -6,10 +6,10 @@ from typing import Any
 from django.middleware.csrf import get_token
 from django.urls import reverse
 
-from console import discussion
 from console.current_user import get_user
 from console.document import live_values
 from console.document.sheet import ByBlock, Sheet
+from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff import Verdict

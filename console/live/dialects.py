@@ -7,8 +7,8 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils.http import urlencode
 
-from console import subject
 from console.current_user import get_user
+from console.integration import subject
 from console.live import library_settings
 from console.requests import PageRequest
 from registry.delivery.document import compile_settings

@@ -7,8 +7,9 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django_htmx.http import HttpResponseClientRefresh
 
-from console import policy_picture, subject
+from console.charts import policy_picture
 from console.current_user import get_user
+from console.integration import subject
 from console.live import settings_table
 from console.live.release_comparison import build_served_record
 from console.requests import PageRequest

@@ -9,14 +9,16 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
-from console import form_pages, policy_picture, subject
+from console.charts import policy_picture
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.listings import clean_param
+from console.forms import form_pages
+from console.forms.numbers import parse_number
+from console.integration import subject
+from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
 from console.live.release_comparison import compare_releases
 from console.live.releases import explain_missing_instances, warn_without_instances
-from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.overrides import apply_patch, merge_patches

@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 
 from django.http import Http404
 
-from console import policy_picture
+from console.charts import policy_picture
 from console.fields.quantity_fields import explain_problem
 from console.fields.specs import Spec, format_for_control, get_specs
 from console.fields.text import parse_control

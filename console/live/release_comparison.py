@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from registry.delivery.document import extract_served_part
 from registry.delivery.overrides import apply_patch
 from registry.design.record import DesignRecord

@@ -10,13 +10,13 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST
 
-from console import subject
-from console.comparison_page import render_comparison
+from console.comparisons.comparison_page import render_comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.listings import clean_param
+from console.forms.numbers import parse_number
+from console.integration import subject
+from console.lists.listings import clean_param
 from console.live.release_comparison import Difference, build_sides, compare_releases
-from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem

@@ -8,9 +8,9 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods
 from django_htmx.http import HttpResponseClientRefresh
 
-from console import subject
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
+from console.integration import subject
 from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
 from registry.access import permissions

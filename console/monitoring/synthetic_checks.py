@@ -9,8 +9,9 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console import form_pages, subject
 from console.current_user import get_user
+from console.forms import form_pages
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.services.monitoring import synthetic_checks

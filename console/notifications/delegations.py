@@ -8,7 +8,7 @@ from django.views.decorators.http import require_POST
 from console.accounts.account import render_page as account_page
 from console.accounts.forms import AwayForm
 from console.current_user import get_user
-from console.forms import add_form_errors
+from console.forms.common import add_form_errors
 from console.requests import PageRequest
 from registry.models import Delegation
 from registry.services.accounts import delegations

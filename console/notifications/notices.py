@@ -9,10 +9,10 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console.action_rows import NEWS, ActionRow
 from console.current_user import get_user
-from console.listings import read_cursor
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.inbox.action_rows import NEWS, ActionRow
+from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.models import Notice, paginate
 from registry.services.accounts import preferences

@@ -9,9 +9,9 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
-from console import form_pages
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry.access import permissions

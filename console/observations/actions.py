@@ -12,8 +12,8 @@ from django.views.decorators.http import require_POST
 from console.current_user import get_user
 from console.document.links import build_field_url
 from console.error_pages import describe_error
-from console.forms import SlugChoiceField
-from console.numbers import parse_number
+from console.forms.common import SlugChoiceField
+from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count

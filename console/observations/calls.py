@@ -8,8 +8,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
-from console.listings import clean_param
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.lists.listings import clean_param
 from console.observations.actions import NEXT_COMPARISON
 from console.requests import PageRequest
 from registry.access import permissions

@@ -7,9 +7,9 @@ from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 
-from console import form_pages
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.forms import form_pages
+from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, TelemetryServer

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from django.urls import reverse
 
-from console.form_pages import Link
+from console.forms.form_pages import Link
 from registry.access import permissions
 from registry.models import Integration, Person
 from registry.services.monitoring.outages import Caller, Outage

@@ -11,10 +11,10 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_safe
 
-from console.action_rows import ActionRow
 from console.current_user import get_user
-from console.listings import clean_param, read_cursor
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.inbox.action_rows import ActionRow
+from console.lists.listings import clean_param, read_cursor
 from console.problems import coverage, outage_cards, rows
 from console.requests import PageRequest
 from registry.access import permissions

@@ -6,7 +6,7 @@ from typing import Any
 
 from django.urls import reverse
 
-from console.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
+from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
 from console.problems import outage_cards
 from console.templatetags.formatting import anchor, describe_instances
 from registry.dead_letters import waiting_sources

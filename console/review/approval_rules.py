@@ -5,10 +5,10 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 
-from console import form_pages
 from console.current_user import get_user
-from console.form_pages import Link
-from console.forms import add_form_errors
+from console.forms import form_pages
+from console.forms.common import add_form_errors
+from console.forms.form_pages import Link
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry.access import permissions

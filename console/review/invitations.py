@@ -10,11 +10,12 @@ from django.http import HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from console import form_pages, subject
 from console.accounts.people import describe_invitation
 from console.accounts.people_forms import ProfileForm
 from console.current_user import get_user
-from console.form_pages import FormData, Link
+from console.forms import form_pages
+from console.forms.form_pages import FormData, Link
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.base import SLUG_PATTERN

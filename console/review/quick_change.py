@@ -8,14 +8,14 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console import subject
 from console.accounts import single_sign_on
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.listings import clean_param
+from console.forms.numbers import parse_number
+from console.integration import subject
+from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
-from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.overrides import patch_design, to_design_patch

@@ -9,8 +9,8 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console import subject
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round

@@ -8,11 +8,11 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
-from console import subject
 from console.accounts import single_sign_on
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from console.current_user import get_user
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.integration import subject
 from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions

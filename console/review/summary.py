@@ -4,12 +4,12 @@ from typing import Any
 
 from django.urls import reverse
 
-from console import discussion
 from console.document import change_list
 from console.document.assembling import draw_document
 from console.document.description_changes import list_description_changes
 from console.document.sheet import Sheet
 from console.document.version_sheet import DiscussedSheet
+from console.integration import discussion
 from console.requests import PageRequest
 from console.review.earlier_rounds import EarlierRound
 from registry.access import scoping

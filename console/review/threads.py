@@ -9,14 +9,14 @@ from django.template.loader import render_to_string
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console import discussion, subject
 from console.current_user import get_user
 from console.document import page, rendering, typed_values
 from console.document.nodes import Node
 from console.document.pasting import to_control_text
 from console.document.version_sheet import VersionSheet
 from console.document.wording import format_value
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.integration import discussion, subject
 from console.requests import PageRequest
 from console.templatetags.signing import render_own_points
 from registry.design.quantities.plurals import format_count

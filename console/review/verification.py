@@ -3,9 +3,9 @@
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 
-from console import subject
 from console.current_user import get_user
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Review

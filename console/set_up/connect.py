@@ -13,9 +13,10 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console import resent_forms, subject
 from console.accounts.forms import DAYS
 from console.current_user import get_user
+from console.forms import resent_forms
+from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import DesignRecord

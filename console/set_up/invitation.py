@@ -4,11 +4,11 @@ from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect
 
-from console import form_pages
 from console.accounts import session, single_sign_on
 from console.accounts.links import render_expired
 from console.accounts.sign_in_forms import NewPasswordForm
-from console.form_pages import FormData
+from console.forms import form_pages
+from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from console.set_up.organisation import set_up_with_first_account
 from registry.access import permissions

@@ -9,14 +9,14 @@ from django.http import HttpResponse, QueryDict
 from django.shortcuts import redirect
 from django.views.decorators.http import require_POST
 
-from console import form_pages
 from console.accounts import session
 from console.current_user import get_user
-from console.form_pages import FormData
-from console.listings import read_cursor
+from console.forms import form_pages
+from console.forms.form_pages import FormData
+from console.forms.uploads import read_upload
+from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from console.set_up.forms import FirstAccountForm, OrganisationForm, SetUpForm
-from console.uploads import read_upload
 from registry.access import permissions
 from registry.models import (
     CustomField,

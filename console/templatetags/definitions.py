@@ -10,7 +10,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.authoring import definitions
-from console.policy_picture import draw as draw_policy
+from console.charts.policy_picture import draw as draw_policy
 from registry.design.definitions import files, graphql, properties, routing, schedules, sources
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition

@@ -12,9 +12,11 @@ from django.utils import timezone
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
-from console import highlight, icons, verdicts, visible_text
+from console import icons
+from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
 from console.requests import PageRequest
+from console.text import highlight, visible_text
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
 from registry.models import DeadLetter, Integration

@@ -10,8 +10,9 @@ from django.template.loader import render_to_string
 from django.utils.html import conditional_escape
 from django.utils.safestring import SafeString
 
-from console import navigation, status
-from console.listings import Column
+from console import navigation
+from console.integration import status
+from console.lists.listings import Column
 from console.templatetags.custom_fields import link_if_address
 from console.templatetags.formatting import NOT_STATED, ago, choice, level
 from registry.models.monitoring.health import Health

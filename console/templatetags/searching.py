@@ -6,7 +6,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.http import urlencode
 from django.utils.safestring import SafeString
 
-from console import status
+from console.integration import status
 from registry.access import permissions
 from registry.models import Person, Release, Revision
 from registry.search.finder import Hit

@@ -8,7 +8,7 @@ from django.test import Client
 from django.urls import reverse
 from rest_framework.schemas.generators import EndpointEnumerator
 
-from console.listings import LISTINGS
+from console.lists.listings import LISTINGS
 from console.urls import urlpatterns
 from registry.models import Integration, Person
 from registry.services.accounts import tokens

@@ -18,13 +18,13 @@ from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
 from console.authoring.importing import import_preview
 from console.authoring.importing.import_preview import Answers, FileLines, Preview
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from console.current_user import get_user
 from console.document.links import build_field_url
-from console.form_pages import Link
-from console.numbers import parse_number
+from console.forms.form_pages import Link
+from console.forms.numbers import parse_number
+from console.forms.uploads import read_upload
 from console.requests import PageRequest
-from console.uploads import read_upload
 from registry.access import permissions
 from registry.design import diff
 from registry.design.quantities.plurals import format_count

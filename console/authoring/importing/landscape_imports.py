@@ -10,8 +10,8 @@ from django.views.decorators.http import require_http_methods
 
 from console.authoring.importing.imports import render_expired
 from console.current_user import get_user
+from console.forms.uploads import read_upload
 from console.requests import PageRequest
-from console.uploads import read_upload
 from registry.access import permissions
 from registry.services.authoring import landscape_imports, uploads
 from registry.support.errors import Invalid

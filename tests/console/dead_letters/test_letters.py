@@ -12,7 +12,7 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from console import visible_text
+from console.text import visible_text
 from registry.dead_letters import edits, ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import HIDDEN

@@ -12,9 +12,9 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
 
-from console.action_rows import DISCUSSION, DUE, LATE, NEWS, ActionRow
 from console.current_user import get_user
-from console.listings import load_only
+from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, ActionRow
+from console.lists.listings import load_only
 from console.notifications import notices
 from console.problems import rows as problem_rows
 from console.requests import PageRequest

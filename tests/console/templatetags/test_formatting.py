@@ -6,12 +6,12 @@ import pytest
 from django.utils import timezone
 from django.utils.html import strip_tags
 
-from console import highlight
 from console.document.marking import mark_change
 from console.document.sheet import Sheet
 from console.live import settings_table
 from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
+from console.text import highlight
 from registry.design.definitions import properties
 from registry.design.record import documents
 from tests import states

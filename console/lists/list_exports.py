@@ -10,7 +10,7 @@ from django.http.response import HttpResponseBase
 from django.utils import timezone
 
 from console.current_user import get_user
-from console.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
+from console.lists.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.formats.exporters import csv_rows
 from registry.models import Integration

@@ -8,9 +8,9 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
-from console import listings
 from console.current_user import get_user
-from console.listings import Listing, ListQuery
+from console.lists import listings
+from console.lists.listings import Listing, ListQuery
 from console.requests import PageRequest
 from registry.design.custom_values import Definition
 from registry.models.accounts import choices

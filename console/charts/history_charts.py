@@ -8,8 +8,8 @@ from typing import Any
 from django.http import Http404, HttpResponse, JsonResponse
 from django.shortcuts import render
 
-from console import subject
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord

@@ -7,8 +7,8 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
-from console import status
-from console.numbers import parse_number
+from console.forms.numbers import parse_number
+from console.integration import status
 from console.problems import outage_cards
 from registry.access import permissions
 from registry.models import (

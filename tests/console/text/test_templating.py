@@ -6,7 +6,7 @@ import pytest
 from django.template.loader import render_to_string
 from django.test import Client
 
-from console.templating import reveal_invisible
+from console.text.templating import reveal_invisible
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import integrations
 from registry.support.errors import Invalid

@@ -12,10 +12,11 @@ from django.utils import timezone
 from django.utils.safestring import mark_safe
 from django_htmx.http import HttpResponseClientRefresh
 
-from console import history_charts, subject
+from console.charts import history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.pickers import load_names
+from console.integration import subject
 from console.monitoring import monitoring
 from console.requests import PageRequest
 from registry.delivery.overrides import narrow_to_environment

@@ -7,7 +7,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
-from console.form_pages import Link
+from console.forms.form_pages import Link
 from console.requests import PageRequest
 from registry.services.deletion_plans import DeletionPlan
 from registry.support.errors import Conflict

@@ -9,7 +9,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
-from console.forms import add_form_errors
+from console.forms.common import add_form_errors
 from console.requests import PageRequest
 from registry.services.accounts.attempts import TooManyAttempts
 from registry.support.errors import DomainError

@@ -6,9 +6,9 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.http import urlencode
 
-from console import subject
-from console.comparison import Comparison
+from console.comparisons.comparison import Comparison
 from console.current_user import get_user
+from console.integration import subject
 from console.requests import PageRequest
 from registry.design.record import DesignRecord
 from registry.models import Integration

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from console import policy_picture
+from console.charts import policy_picture
 from console.document.assembling import draw_document
 from console.document.change_list import ListedChange, list_changes
 from console.document.sheet import Sheet

@@ -8,7 +8,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from console import policy_picture
+from console.charts import policy_picture
 from registry.design.record.contracts import Contract
 from registry.models import Environment, HealthPoint, System
 from registry.services.live import instances

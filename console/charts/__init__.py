@@ -1,0 +1,1 @@
+"""Charts and pictures that the server draws or supplies with data."""

@@ -1,0 +1,1 @@
+"""The inbox, and the rows that it shares with Problems."""

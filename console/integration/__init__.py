@@ -1,0 +1,1 @@
+"""What the pages of one integration share, and its overview."""

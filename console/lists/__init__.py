@@ -1,0 +1,1 @@
+"""Lists with filters, columns, saved views and exports."""

@@ -1,0 +1,1 @@
+"""Shows text as it is: highlighted, and with its invisible characters made visible."""
