@@ -54,6 +54,7 @@ find_debian_package() {
     mvn) echo maven ;;
     nginx) echo nginx-light ;;
     pdftotext) echo poppler-utils ;;
+    pg_ctlcluster) echo postgresql ;;
     tinyproxy) echo tinyproxy-bin ;;
     *) echo "$1" ;;
     esac

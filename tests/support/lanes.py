@@ -92,6 +92,7 @@ LONG_GROUPS = {
     "servers": (
         "tests/console/accounts/test_keycloak.py",
         "tests/server/demo/",
+        "tests/server/test_backup_versions.py",
         "tests/server/test_deploy_files.py",
         "tests/server/test_pgbouncer.py",
         "tests/server/test_tracing.py",

@@ -1,5 +1,6 @@
 """Restores a backup, and makes it ready for use."""
 
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -8,7 +9,7 @@ from django.core.management.base import CommandError, CommandParser
 
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
-from registry.services.operations import backups
+from registry.services.operations import backups, restored_access
 
 
 class Command(RegistryCommand):
@@ -26,6 +27,7 @@ class Command(RegistryCommand):
         self.stdout.write(f"{sum(manifest['rows'].values()):,} rows of {manifest['made_at'][:19]} UTC are restored.")
         for command in (("upgrade_database", "--verbosity=0"), ("verify_trail",), ("verify", "--all")):
             call_command(*command, stdout=self.stdout, stderr=self.stderr)
+        backups.record(backups.RESTORED, options["folder"], manifest)
         if options["drill"]:
             return
         try:
@@ -33,3 +35,5 @@ class Command(RegistryCommand):
         except CommandError as error:
             next_step = "Before you start, run `raise_epoch --by USERNAME` with an approver's username."
             raise CommandError(f"{error} The data is restored. {next_step}") from None
+        finally:
+            self.stdout.write(f"\n{restored_access.describe_access(datetime.fromisoformat(manifest['made_at']))}")

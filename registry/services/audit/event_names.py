@@ -90,6 +90,8 @@ LABELS: dict[str, str] = {
     "redrive.deleted": "Old redrive deleted",
     "letter.deleted": "Old dead letters deleted",
     "audit.archived": "Old events archived",
+    "backup.written": "Backup written",
+    "backup.restored": "Backup restored",
     "broker.added": "Broker added",
     "broker.changed": "Broker changed",
     "broker.deleted": "Broker deleted",

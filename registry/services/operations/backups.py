@@ -1,24 +1,24 @@
 """Writes and restores backups with PostgreSQL's own tools."""
 
-import os
-import shutil
-import subprocess
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from django.conf import settings
 from django.db import connection, transaction
 from django.db.migrations.loader import MigrationLoader
 from django.db.migrations.recorder import MigrationRecorder
 from django.utils.crypto import salted_hmac
-from psycopg import pq, sql
-from psycopg.conninfo import make_conninfo
+from psycopg import sql
 
-from registry.services.operations import folders
+from registry.models import Event
+from registry.services.audit import events
+from registry.services.operations import folders, postgres_clients
 from registry.support.errors import Conflict
 
 KIND = "backup"
 DUMP = "pg-database.dump"
+WRITTEN = "backup.written"
+RESTORED = "backup.restored"
 REMOVED_MIGRATIONS = {
     ("registry", "0001_squashed_0044_pending_comments"),
     ("registry", "0001_squashed_0081_documents_and_custom_fields"),
@@ -28,6 +28,7 @@ REMOVED_MIGRATIONS = {
 
 def write(folder: Path) -> dict[str, Any]:
     """Back up one consistent state of the database while it is in use. Return the manifest."""
+    client = postgres_clients.choose_dump_client()
     with folders.create(folder), transaction.atomic(durable=True), connection.cursor() as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY")
         cursor.execute("SET LOCAL idle_in_transaction_session_timeout = 0")
@@ -36,8 +37,14 @@ def write(folder: Path) -> dict[str, Any]:
         migrations = sorted(MigrationRecorder(connection).applied_migrations())
         if not migrations:
             raise Conflict("This database has no registry.", "Check DATABASE_URL.")
-        _run("pg_dump", "--format=custom", f"--snapshot={snapshot}", f"--file={folder / DUMP}")
-        facts = {"secret_key": _compute_secret_key_id(), "migrations": migrations, "rows": _count_rows()}
+        client.run("--format=custom", f"--snapshot={snapshot}", f"--file={folder / DUMP}")
+        facts = {
+            "server_version": postgres_clients.read_server_version(),
+            "client_version": client.version,
+            "secret_key": _compute_secret_key_id(),
+            "migrations": migrations,
+            "rows": _count_rows(),
+        }
         return folders.write_manifest(folder / DUMP, KIND, facts)
 
 
@@ -55,14 +62,44 @@ def restore(folder: Path) -> dict[str, Any]:
         name = connection.settings_dict["NAME"]
         fix = "Create a new database, and name it in DATABASE_URL. With `up`, use a new state folder."
         raise Conflict(f"The database {name} is not empty.", fix)
-    portable_flags = ("--no-owner", "--no-privileges", "--no-comments")
-    _run("pg_restore", "--single-transaction", *portable_flags, str((folder / DUMP).resolve()))
+    # Backups of 0.4.0 and earlier don't name their client.
+    _load_dump((folder / DUMP).resolve(), manifest.get("client_version"))
     row_counts = _count_rows()
     if differing := [table for table, count in manifest["rows"].items() if row_counts.get(table) != count]:
         raise Conflict(f"Rows are missing in {', '.join(differing)}.", "Drop this database, and use another backup.")
     with connection.cursor() as cursor:
         cursor.execute("ANALYZE")
     return manifest
+
+
+@transaction.atomic
+def record(kind: str, folder: Path, manifest: dict[str, Any]) -> None:
+    """Add the event that a backup was written or restored."""
+    facts = {name: manifest[name] for name in ("made_at", "sha256")}
+    events.record(kind, by=None, subject=f"backup/{folder.resolve().name}", data=facts)
+
+
+def find_last_backup_time() -> datetime | None:
+    """Return when the newest backup was written. A backup lacks its own event, so a restored backup counts too."""
+    last_events = [Event.objects.filter(kind=kind).order_by("-id").first() for kind in (WRITTEN, RESTORED)]
+    return max((datetime.fromisoformat(event.details["made_at"]) for event in last_events if event), default=None)
+
+
+def _load_dump(dump: Path, dump_version: int | None) -> None:
+    client = postgres_clients.choose_restore_client(dump, dump_version)
+    server_version = postgres_clients.read_server_version()
+    try:
+        client.run("--single-transaction", "--no-owner", "--no-privileges", "--no-comments", str(dump))
+    except Conflict as error:
+        needed_version = dump_version or client.version
+        if error.fix or max(needed_version, client.version) <= server_version:
+            raise
+        message = f"{error.message}\nNothing was restored. The server is PostgreSQL {server_version}"
+        if needed_version > server_version:
+            fix = f"Restore it into PostgreSQL {needed_version} or later."
+            raise Conflict(f"{message}, which is too old for this backup or its pg_restore.", fix) from None
+        fix = postgres_clients.suggest_installing(server_version)
+        raise Conflict(f"{message}, which is too old for pg_restore {client.version}.", fix) from None
 
 
 def _count_rows() -> dict[str, int]:
@@ -76,18 +113,3 @@ def _count_rows() -> dict[str, int]:
 
 def _compute_secret_key_id() -> str:
     return salted_hmac(KIND, "", algorithm="sha256").hexdigest()[:16]
-
-
-def _run(tool: str, *arguments: str) -> None:
-    program = shutil.which(tool, path=settings.PG_BIN or None)
-    if program is None:
-        raise Conflict(f"{tool} was not found.", "Install PostgreSQL's client programs, or set PG_BIN to their folder.")
-    keywords = {option.keyword.decode() for option in pq.Conninfo.get_defaults()}
-    connection_params = {name: value for name, value in connection.get_connection_params().items() if name in keywords}
-    # Other users of the machine can read a command line.
-    secret = {"PGPASSWORD": connection_params.pop("password")} if "password" in connection_params else {}
-    command = [program, "--no-password", f"--dbname={make_conninfo(**connection_params)}", *arguments]
-    process = subprocess.run(command, env=os.environ | secret, capture_output=True, text=True, check=False)
-    if process.returncode:
-        fix = "Set PG_BIN to the programs of a newer PostgreSQL." if "version" in process.stderr else ""
-        raise Conflict(f"{tool} failed: {process.stderr.strip()[-2_000:]}", fix)

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import pwd
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -24,8 +25,11 @@ def create(folder: Path) -> Iterator[None]:
     """Create a folder that only its owner can read, and remove it if it isn't completed."""
     try:
         folder.mkdir(mode=0o700, parents=True)
-    except OSError as error:
+    except FileExistsError as error:
         raise Conflict(f"{folder} can't be created: {error.strerror}.", "Name a new folder.") from None
+    except OSError as error:
+        fix = f"Name a folder in a place where {_describe_user()} can write."
+        raise Conflict(f"{folder} can't be created: {error.strerror}.", fix) from None
     try:
         yield
     except BaseException:
@@ -60,6 +64,10 @@ def verify(file: Path, kind: str) -> dict[str, Any]:
         is_known = signature["key_id"] in signing.export_public_keys()
         is_signed = signing.verify(content, **signature)
         is_same = (manifest["type"], manifest["sha256"]) == (kind, _hash_file(file))
+    except PermissionError as error:
+        fix = f"Give the folder to that user, as root: chown -R {os.geteuid()} {folder}"
+        fix += " (the user must also be able to enter the folders above it)."
+        raise Conflict(f"{error.filename} can't be read by {_describe_user()}: {error.strerror}.", fix) from None
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise Conflict(f"{folder} is not a complete {kind}: {error}.", "Check the name of the folder.") from None
     if not is_known:
@@ -69,6 +77,13 @@ def verify(file: Path, kind: str) -> dict[str, Any]:
     if not (is_signed and is_same):
         raise Conflict(f"{file if is_signed else folder / MANIFEST} is damaged or was changed.", "Use another copy.")
     return manifest
+
+
+def _describe_user() -> str:
+    try:
+        return f"the user {pwd.getpwuid(os.geteuid()).pw_name}"
+    except KeyError:
+        return f"the user {os.geteuid()}"
 
 
 def _hash_file(file: Path) -> str:
