@@ -13,6 +13,11 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.credentials.add(self.headers.get("Authorization"))
         content = self.server.files.get(self.path, 404)
+        if isinstance(content, tuple):
+            self.send_response(content[0])
+            self.end_headers()
+            self.wfile.write(content[1])
+            return
         self.send_response(content if isinstance(content, int) else 200)
         self.end_headers()
         self.wfile.write(content if isinstance(content, bytes) else str(content).encode())
@@ -22,12 +27,12 @@ class _Handler(BaseHTTPRequestHandler):
 
 
 class FileHost(HTTPServer):
-    """A number in `files` is a status."""
+    """A number in `files` is a status, and a pair is a status with a body."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
-        self.files: dict[str, str | bytes | int] = {}
+        self.files: dict[str, str | bytes | int | tuple[int, bytes]] = {}
         self.credentials: set[str | None] = set()
 
     def publish(self, files):

@@ -10,6 +10,8 @@ from registry.formats.importers.reading import archives
 from .client import Client
 
 GITHUB_RAW = "application/vnd.github.raw+json"
+MAX_GITLAB_DEPTH = 3
+"""How many folders below the root of its host a GitLab is looked for."""
 _GITLAB = re.compile(r"/(.+?)/-/(?:blob|raw)/([^/]+)/(.+)")
 _GITHUB = re.compile(r"/([^/]+/[^/]+)/blob/([^/]+)/(.+)")
 _GITEA = re.compile(r"/([^/]+/[^/]+)/(?:src|raw)/(?:branch|tag|commit)/([^/]+)/(.+)")
@@ -38,8 +40,7 @@ def locate(url: str) -> Location:
     if parts.hostname == "raw.githubusercontent.com" and (match := _RAW_GITHUB.fullmatch(parts.path)):
         return Location(match[2], f"{origin}/{match[1]}/")
     if match := _GITLAB.fullmatch(parts.path):
-        files = f"{origin}/api/v4/projects/{quote(unquote(match[1]), safe='')}/repository/files/"
-        return Location(match[3], files, f"/raw?ref={match[2]}", unescaped="")
+        return _locate_in_gitlab(origin, *match.groups())
     if match := _GITHUB.fullmatch(parts.path):
         if parts.hostname in ("github.com", "www.github.com"):
             return Location(match[3], f"https://raw.githubusercontent.com/{match[1]}/{match[2]}/")
@@ -51,10 +52,32 @@ def locate(url: str) -> Location:
     return Location(parts.path.lstrip("/"), f"{origin}/", parts.query and f"?{parts.query}")
 
 
+def list_locations(url: str) -> list[Location]:
+    """Return where the file may be. In GitLab's URLs, a path such as `/gitlab` looks the same as a group."""
+    locations = [locate(url)]
+    parts = urlsplit(url)
+    match = _GITLAB.fullmatch(parts.path)
+    if match and parts.hostname != "gitlab.com":
+        segments = match[1].split("/")
+        # A project's path has at least a group and a name.
+        for depth in range(1, min(len(segments) - 2, MAX_GITLAB_DEPTH) + 1):
+            root = f"{parts.scheme}://{parts.netloc}/{'/'.join(segments[:depth])}"
+            locations.append(_locate_in_gitlab(root, "/".join(segments[depth:]), match[2], match[3]))
+    return locations
+
+
+def _locate_in_gitlab(root: str, project: str, ref: str, path: str) -> Location:
+    files = f"{root}/api/v4/projects/{quote(unquote(project), safe='')}/repository/files/"
+    return Location(path, files, f"/raw?ref={ref}", unescaped="")
+
+
 def open_folder(url: str, client: Client) -> Folder:
-    location = locate(url)
-    name = archives.clean_path(unquote(location.path)) or "file"
-    content = client.get(location.build_url(unquote(location.path)), name, location.accept)
+    locations = list_locations(url)
+    file_path = unquote(locations[0].path)
+    name = archives.clean_path(file_path) or "file"
+    locations_by_url = {location.build_url(file_path): location for location in locations}
+    file_url, content = client.get_first(list(locations_by_url), name, locations[0].accept)
+    location = locations_by_url[file_url]
     if archives.is_zip(content):
         return Folder.from_upload(content, name)
     return Folder({name: content}, lambda path: client.find(location.build_url(path), path, location.accept))

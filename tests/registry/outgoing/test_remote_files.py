@@ -21,6 +21,8 @@ def read(url, credential=""):
     ("page", "raw"),
     [
         ("/a/b/c/-/blob/main", "/api/v4/projects/a%2Fb%2Fc/repository/files/{escaped}/raw?ref=main"),
+        ("/gitlab/a/b/-/blob/main", "/gitlab/api/v4/projects/a%2Fb/repository/files/{escaped}/raw?ref=main"),
+        ("/x/git/a/b/c/-/raw/main", "/x/git/api/v4/projects/a%2Fb%2Fc/repository/files/{escaped}/raw?ref=main"),
         ("/a/b/blob/release%2F1", "/api/v3/repos/a/b/contents/{path}?ref=release%2F1"),
         ("/a/b/src/branch/main", "/api/v1/repos/a/b/raw/{path}?ref=main"),
         ("", "/{path}"),
@@ -30,6 +32,30 @@ def test_file_is_read_with_its_references(file_host, page, raw):
     file_host.files = {raw.format(path=path, escaped=quote(path, safe="")): text for path, text in PAYMENTS.items()}
     assert read(f"{file_host.url}{page}/api/openapi.yaml", "t0ken").descriptions[0].files.keys() == PAYMENTS.keys()
     assert file_host.credentials == {"Bearer t0ken"}
+
+
+@pytest.mark.parametrize("root_answer", [404, 302, "<html>"])
+def test_gitlab_below_a_path_gives_its_own_refusal(file_host, root_answer):
+    file_host.files = {
+        "/api/v4/projects/gitlab%2Fa%2Fb/repository/files/x/raw?ref=main": root_answer,
+        "/gitlab/api/v4/projects/a%2Fb/repository/files/x/raw?ref=main": (401, b'{"message":"401 Unauthorized"}'),
+    }
+    with pytest.raises(InvalidRecord, match="access was refused"):
+        read(f"{file_host.url}/gitlab/a/b/-/blob/main/x")
+
+
+@pytest.mark.parametrize(
+    ("answer", "cause"),
+    [
+        (429, "rate limit is reached"),
+        ((403, b'{"message": "API rate limit exceeded for 192.0.2.1."}'), "rate limit is reached"),
+        ((403, b'{"message": "Resource not accessible"}'), "access was refused"),
+    ],
+)
+def test_a_rate_limit_is_told_from_a_missing_right(file_host, answer, cause):
+    file_host.files = {"/api/v3/repos/a/b/contents/x?ref=main": answer}
+    with pytest.raises(InvalidRecord, match=cause):
+        read(f"{file_host.url}/a/b/blob/main/x")
 
 
 def test_public_hosts_have_their_own_addresses_for_raw_files():
