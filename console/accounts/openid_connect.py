@@ -1,12 +1,13 @@
 """Talks to the OpenID Connect provider through django-allauth. Imported on first use, to keep start-up short."""
 
 import logging
+import re
 import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import datetime
 from typing import Any
-from urllib.parse import urlencode, urlsplit
+from urllib.parse import quote_plus, urlencode, urlsplit
 
 from allauth.socialaccount.models import SocialApp
 from allauth.socialaccount.providers.oauth2.client import OAuth2Error
@@ -26,6 +27,7 @@ from registry.support.errors import NotAllowed
 log = logging.getLogger(__name__)
 
 ONLY_FROM_ID_TOKEN = ("auth_time", "amr", "acr")
+CHANGED_BY_DECODING = re.compile(r"[+%]|[^ -~]")
 
 
 class Provider(OpenIDConnectProvider):  # type: ignore[misc]
@@ -61,6 +63,19 @@ class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
             return bool(settings.OIDC_CLIENT_AUTH == "client_secret_basic")
         methods = self.openid_config.get("token_endpoint_auth_methods_supported") or []
         return bool(settings.OIDC_CLIENT_SECRET) and "client_secret_post" not in methods
+
+    def get_access_token_data(self, request: PageRequest, app: Any, client: Any, **options: Any) -> Any:
+        """RFC 6749 has Basic credentials form-encoded, which allauth leaves out, and not every provider decodes."""
+        client_id, secret = client.consumer_key, client.consumer_secret
+        if client.basic_auth and (":" in client_id or CHANGED_BY_DECODING.search(client_id + secret)):
+            client.consumer_key, client.consumer_secret = quote_plus(client_id), quote_plus(secret)
+            try:
+                return super().get_access_token_data(request, app, client, **options)
+            except OAuth2Error as error:
+                if "invalid_client" not in str(error) and "unauthorized_client" not in str(error):
+                    raise
+            client.consumer_key, client.consumer_secret = client_id, secret
+        return super().get_access_token_data(request, app, client, **options)
 
     def get_callback_url(self, request: PageRequest, app: Any) -> str:
         return request.build_absolute_uri(reverse("sso-callback"))

@@ -20,6 +20,9 @@ const provider = new Provider(issuer, {
     { ...client, client_id: "registry", require_auth_time: true },
     { ...client, client_id: "without-auth-time" },
     { ...client, client_id: "only-basic" },
+    { ...client, client_id: "decodes", client_secret: "ab+cd%41" },
+    // To a client whose secret is ab+cd%41, this is a provider that doesn't decode Basic credentials.
+    { ...client, client_id: "does-not-decode", client_secret: "ab cdA" },
   ],
   pkce: { required: () => true },
   claims: { profile: ["name", "preferred_username", "groups", "hasgroups", "upn", "realm_access"], email: ["email", "email_verified"] },

@@ -89,6 +89,14 @@ def test_client_that_is_registered_for_basic_works_with_the_setting(provider, se
 
 
 @pytest.mark.programs
+@pytest.mark.parametrize("client_id", ["decodes", "does-not-decode"])
+def test_secret_with_punctuation_works_with_basic_authentication(provider, settings, client_id):
+    settings.OIDC_CLIENT_ID, settings.OIDC_CLIENT_SECRET = client_id, "ab+cd%41"
+    settings.OIDC_CLIENT_AUTH = "client_secret_basic"
+    assert is_signed_in(sign_in_with_sso())
+
+
+@pytest.mark.programs
 def test_name_and_address_follow_the_provider_and_the_username_stays(provider):
     sign_in_with_sso()
     provider.knows("s-1", preferred_username="river", name="Sam River", email="river@example.com", groups=["staff"])
