@@ -19,6 +19,8 @@ log = logging.getLogger("server.request")
 GetResponse = Callable[[HttpRequest], HttpResponseBase]
 
 SANE_REQUEST_ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@/+=-]{0,127}")
+ADDRESS_WITH_PORT = re.compile(r"\[(.+)\](?::\d+)?|([\d.]+):\d+")
+"""Some proxies add the client's port, such as Azure's Application Gateway."""
 
 STRICT_POLICY = (
     "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; "
@@ -104,6 +106,8 @@ def get_client_ip(request: HttpRequest) -> str:
     claimed = request.META.get("REMOTE_ADDR", "")
     if settings.BEHIND_PROXY:
         claimed = request.headers.get("X-Forwarded-For", claimed).rsplit(",", 1)[-1].strip()
+    if match := ADDRESS_WITH_PORT.fullmatch(claimed):
+        claimed = match[1] or match[2]
     try:
         return str(ipaddress.ip_address(claimed))
     except ValueError:

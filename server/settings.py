@@ -6,8 +6,15 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from server.config import outgoing, single_sign_on
-from server.config.connection_urls import configure_pool, parse_database_url, parse_mail_url, parse_redis_url
+from server.config import hosts, outgoing, single_sign_on
+from server.config.connection_urls import (
+    configure_pool,
+    encode_database_url,
+    parse_database_url,
+    parse_mail_url,
+    parse_redis_url,
+)
+from server.config.credentials import encode_credentials
 from server.config.environment import (
     BadEnvironment,
     env,
@@ -49,8 +56,10 @@ SECRET_KEY = _load_key("SECRET_KEY", "secret_key")
 # The Ed25519 key for signatures and releases: 32 bytes as 64 hexadecimal digits.
 SIGNING_KEY = _load_key("SIGNING_KEY", "signing_key")
 
-ALLOWED_HOSTS = env_list("ALLOWED_HOSTS", default=None if PRODUCTION else "localhost,127.0.0.1,[::1],testserver")
-CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")
+ALLOWED_HOSTS = hosts.parse_allowed_hosts(
+    env_list("ALLOWED_HOSTS", default=None if PRODUCTION else "localhost,127.0.0.1,[::1],testserver")
+)
+CSRF_TRUSTED_ORIGINS = hosts.parse_origins(env_list("CSRF_TRUSTED_ORIGINS"))
 
 INSTALLED_APPS = [
     "registry",
@@ -118,7 +127,7 @@ _sockets = get_socket_folder(STATE_DIR)
 _local_database_url = None if PRODUCTION else f"postgresql:///registry?host={_sockets}&user=registry"
 DATABASES = {"default": parse_database_url(env("DATABASE_URL", _local_database_url))}
 # The URL for the web processes and workers, if they do not connect as the owner of the tables. See grant_app_role.
-APP_DATABASE_URL = env("APP_DATABASE_URL", "")
+APP_DATABASE_URL = encode_database_url(env("APP_DATABASE_URL", ""))
 configure_pool(DATABASES["default"], env_int("DATABASE_POOL_SIZE", default=0))
 DATABASES["default"]["OPTIONS"].setdefault("connect_timeout", 5)
 _programs = get_servers_folder() / "bin"
@@ -192,7 +201,7 @@ OUTGOING_NO_PROXY = outgoing.parse_hosts(
 )
 OUTGOING_PROXY_DOMAINS = outgoing.parse_hosts("OUTGOING_PROXY_DOMAINS", env_list("OUTGOING_PROXY_DOMAINS"))
 OUTGOING_CA = outgoing.parse_authorities(env("OUTGOING_CA", ""))
-PROMETHEUS_URL = env("PROMETHEUS_URL", "")
+PROMETHEUS_URL = encode_credentials(env("PROMETHEUS_URL", ""))
 PROMETHEUS_TOKEN = env("PROMETHEUS_TOKEN", "")
 SOURCE_NETWORKS = env_networks("SOURCE_NETWORKS")
 CHECK_NETWORKS = env_networks("CHECK_NETWORKS")

@@ -105,6 +105,8 @@ def query_prometheus(expression: str) -> list[Series]:
         # Everyone can read this message, and httpcore's own text can repeat the token.
         reason = error.cause if isinstance(error.cause, OSError) else type(error.cause).__name__
         raise ServerError(f"Prometheus does not respond ({reason}).") from None
+    if response.status == HTTPStatus.UNAUTHORIZED and "@" in url:
+        raise ServerError("Prometheus responded 401. A password in PROMETHEUS_URL is not sent: set PROMETHEUS_TOKEN.")
     if response.status != HTTPStatus.OK:
         raise ServerError(f"Prometheus responded {response.status}.")
     try:

@@ -1,9 +1,11 @@
 """Parses the URLs of the database, Redis and the mail server."""
 
+import re
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import parse_qsl, unquote, urlsplit
+from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
+from server.config.credentials import encode_credentials
 from server.config.environment import BadEnvironment
 
 
@@ -12,7 +14,7 @@ def parse_database_url(url: str) -> dict[str, Any]:
 
     For a Unix socket, the host is its folder.
     """
-    parts = urlsplit(url)
+    parts = _split(encode_database_url(url), "DATABASE_URL")
     if parts.scheme not in {"postgresql", "postgres"}:
         raise BadEnvironment(
             "DATABASE_URL must begin with postgresql://, as in postgresql://user:password@host:5432/name"
@@ -32,6 +34,13 @@ def parse_database_url(url: str) -> dict[str, Any]:
     }
 
 
+def encode_database_url(url: str) -> str:
+    """Encode the credentials, unless the last `@` belongs to the name of the database."""
+    if re.fullmatch(r"\w+://[^/?#]*@[^/?#]*/[^/?#]*@[^/?#]*(\?\w+=.*)?", url):
+        return url
+    return encode_credentials(url)
+
+
 def configure_pool(database: dict[str, Any], size: int) -> None:
     """Let the threads of a process share this many connections. With 0, each thread keeps its own."""
     if size:
@@ -49,7 +58,8 @@ class RedisAddress:
 
 def parse_redis_url(url: str) -> RedisAddress:
     """Parse `redis://host:port/0`, `rediss://…` or `unix:///path/to/socket?db=0`."""
-    parts = urlsplit(url)
+    url = encode_credentials(url)
+    parts = _split(url, "REDIS_URL")
     if parts.scheme in {"redis", "rediss"} and parts.hostname:
         _parse_port(parts.netloc, "REDIS_URL")
         if parts.scheme == "rediss" and "ssl_cert_reqs" not in dict(parse_qsl(parts.query)):
@@ -72,7 +82,7 @@ def parse_mail_url(url: str) -> dict[str, Any]:
 
     Supports smtp://user:password@host:587 (with STARTTLS), smtps://… and smtp+plain://…
     """
-    parts = urlsplit(url)
+    parts = _split(encode_credentials(url), "EMAIL_URL")
     if parts.scheme not in {"smtp", "smtps", "smtp+plain"} or not parts.hostname:
         raise BadEnvironment("EMAIL_URL must look like smtp://user:password@host:587")
     return {
@@ -87,8 +97,16 @@ def parse_mail_url(url: str) -> dict[str, Any]:
     }
 
 
+def _split(url: str, variable: str) -> SplitResult:
+    try:
+        return urlsplit(url)
+    except ValueError:
+        raise BadEnvironment(f"{variable} has an invalid host. Only an IPv6 address stands in brackets.") from None
+
+
 def _parse_port(netloc: str, variable: str) -> int | None:
     try:
         return urlsplit(f"//{netloc}").port
     except ValueError:
-        raise BadEnvironment(f"{variable} has a port that is not a number from 1 to 65535.") from None
+        fix = "If it has a password, write user:password@host, and percent-encode the password."
+        raise BadEnvironment(f"{variable} has a port that is not a number from 1 to 65535. {fix}") from None

@@ -11,6 +11,8 @@ TRUE = frozenset({"1", "true", "yes", "on"})
 FALSE = frozenset({"0", "false", "no", "off", ""})
 ENTRY = re.compile(r"""^[ \t]*(?:(\w+)=(?:'([^'\0]*)'|"([^"\0]*)"|(?!['"])([^\0\n]*?))|#.*|(\S.*))[ \t]*$""", re.M)
 """In a file of settings: a name with its value in one of three forms, a comment, or anything else."""
+LIST_ENTRY = re.compile(r"""(?:\[(?:[0-9a-fA-F]*:){2}[0-9a-fA-F:.]*(?:/\d+)?\]|[^\s,'"\[\]])+""")
+"""Commas, spaces, quotes and brackets separate entries. Only the brackets of an IPv6 address belong to an entry."""
 
 
 class BadEnvironment(Exception):
@@ -76,12 +78,12 @@ def read_file(file: Path) -> dict[str, str]:
 
 
 def env_list(name: str, *, default: str | None = "") -> list[str]:
-    return [word.strip() for word in env(name, default).split(",") if word.strip()]
+    return LIST_ENTRY.findall(env(name, default))
 
 
 def env_networks(name: str, default: str = "") -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
     try:
-        return [ipaddress.ip_network(word) for word in env_list(name, default=default)]
+        return [ipaddress.ip_network(word.strip("[]")) for word in _list_networks(name, default)]
     except ValueError as error:
         raise BadEnvironment(f"{name}: {error}. Write networks such as 10.1.0.0/16, with commas.") from None
 
@@ -91,7 +93,7 @@ def env_endpoints(
 ) -> list[tuple[ipaddress.IPv4Network | ipaddress.IPv6Network, int | None]]:
     """Parse networks with a port, such as 10.1.0.0/16:5672 or [fd00::/8]:5672. The port * matches any port."""
     endpoints = []
-    for word in env_list(name, default=default):
+    for word in _list_networks(name, default):
         network, _, port = word.rpartition(":")
         try:
             endpoints.append((ipaddress.ip_network(network.strip("[]")), None if port == "*" else int(port)))
@@ -100,6 +102,14 @@ def env_endpoints(
                 f"{name}: {error}. Write networks with a port such as 10.1.0.0/16:5672, with commas."
             ) from None
     return endpoints
+
+
+def _list_networks(name: str, default: str) -> list[str]:
+    """Refuse URLs first, because other messages repeat the entry, and a URL can have a password."""
+    entries = env_list(name, default=default)
+    if any("://" in entry or "@" in entry for entry in entries):
+        raise BadEnvironment(f"{name} contains a URL; write the host's network, such as 10.1.0.0/16, instead.")
+    return entries
 
 
 def load_or_create_secret(path: Path) -> str:

@@ -5,7 +5,9 @@ import re
 import ssl
 from urllib.parse import urlsplit
 
+from server.config.credentials import encode_credentials
 from server.config.environment import BadEnvironment
+from server.config.hosts import extract_host_and_port
 
 DOMAIN = re.compile(r"(?:[a-z0-9_-]+\.)*[a-z][a-z0-9_-]*")
 CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
@@ -13,6 +15,7 @@ CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE---
 
 def validate_proxy(url: str) -> str:
     """The message leaves the value out, because it may contain a password."""
+    url = encode_credentials(url)
     try:
         parts = urlsplit(url)
         is_valid = parts.scheme == "http" and parts.hostname and parts.port != 0 and parts.path in ("", "/")
@@ -25,11 +28,11 @@ def validate_proxy(url: str) -> str:
 
 def parse_hosts(variable: str, entries: list[str], *, allows_networks: bool = False) -> tuple[str, ...]:
     """Return domains in lower case and without a leading `.` or `*.`, and networks as they are."""
-    hosts = tuple(entry.lower().removeprefix("*.").strip(".") for entry in entries)
-    for entry, host in zip(entries, hosts, strict=True):
+    hosts = tuple(extract_host_and_port(entry).removeprefix("*.").strip(".[]") for entry in entries)
+    for host in hosts:
         if not DOMAIN.fullmatch(host) and not (allows_networks and _is_network(host)):
             examples = "example.com or networks such as 10.0.0.0/8" if allows_networks else "example.com"
-            raise BadEnvironment(f"{variable} contains {entry!r}; write domains such as {examples}, with commas.")
+            raise BadEnvironment(f"{variable} contains {host!r}; write domains such as {examples}, with commas.")
     return hosts
 
 

@@ -11,10 +11,13 @@ GRANT = re.compile(r"external|role:.+|(?:team|lead):[a-z0-9.-]+")
 
 def validate_issuer(url: str) -> str:
     """Return the provider's address. It needs TLS, which is what proves that its answers are genuine."""
-    parts = urlsplit(url)
+    try:
+        parts = urlsplit(url)
+    except ValueError:
+        raise BadEnvironment("OIDC_ISSUER has an invalid host; write https://login.example.com.") from None
     is_local = parts.scheme == "http" and parts.hostname in ("localhost", "127.0.0.1", "::1")
     if url and parts.scheme != "https" and not is_local:
-        raise BadEnvironment(f"OIDC_ISSUER is {url!r}; write an address that begins with https://.")
+        raise BadEnvironment("OIDC_ISSUER must be a URL that begins with https://.")
     return url
 
 

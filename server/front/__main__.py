@@ -10,7 +10,7 @@ import sys
 
 import uvicorn
 
-from server.config.connection_urls import parse_redis_url
+from server.config.connection_urls import encode_database_url, parse_redis_url
 from server.config.environment import BadEnvironment, env, env_int
 from server.front.protocol import bind_protocol
 from server.front.report_writer import ReportWriter
@@ -27,8 +27,8 @@ def main() -> int:
         state = get_state_folder()
         state.mkdir(parents=True, exist_ok=True, mode=0o700)
         redis_url = parse_redis_url(env("REDIS_URL")).client
-        database_url = env("FRONT_DATABASE_URL", "") or env("DATABASE_URL")
-        primary_url = env("DATABASE_URL", "")
+        database_url = encode_database_url(env("FRONT_DATABASE_URL", "") or env("DATABASE_URL"))
+        primary_url = encode_database_url(env("DATABASE_URL", ""))
         interval_s = env_int("REPORT_EVERY_SECONDS", default=30, minimum=30)
         writer = ReportWriter(primary_url, interval_s) if primary_url else None
         front_state = FrontState(database_url=database_url, redis_url=redis_url, folder=state, writer=writer)

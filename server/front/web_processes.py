@@ -13,6 +13,7 @@ from typing import Any
 import httpcore
 
 from server.config.environment import env_list
+from server.config.hosts import parse_allowed_hosts
 
 STARTS_WITHIN_S = 600.0
 """The minimum age, in seconds, of an unresponsive socket from another host before it is considered dead."""
@@ -92,7 +93,8 @@ def list_local_sockets(base: Path) -> list[Path]:
 
 def is_live(path: Path) -> bool:
     """Whether the socket responds. Used for the health check of containers."""
-    host = next((name.lstrip(".") for name in env_list("ALLOWED_HOSTS") if name != "*"), "127.0.0.1")
+    allowed_hosts = parse_allowed_hosts(env_list("ALLOWED_HOSTS"))
+    host = next((name.lstrip(".") for name in allowed_hosts if name != "*"), "127.0.0.1")
     try:
         with httpcore.ConnectionPool(uds=str(path)) as pool:
             return (
