@@ -14,7 +14,7 @@ help: ## Say what there is
 	@echo "make format  write Python, templates, JavaScript and CSS the way the checks want them"
 	@echo "make lock    requirements/*.in to hash-locked requirements/*.txt (needs uv)"
 	@echo "make assets  copy the console's third-party files anew from static/vendor/packages.json (needs npm)"
-	@echo "make pictures  take the pictures of the README and the guides anew, from a fresh demo"
+	@echo "make pictures  take the pictures of the README and the manual anew, from a fresh demo"
 
 run:
 	@$(PY) manage.py up

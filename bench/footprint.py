@@ -145,7 +145,7 @@ Processor time and memory (PSS) of all processes, with PostgreSQL and Valkey. Th
 """
     print(text)
     if options.write:
-        performance.write("bench.footprint", text)
+        performance.write("bench.footprint", text, performance.DETAILS)
     return 0
 
 

@@ -114,7 +114,7 @@ at {options.commit}; medians of {options.rounds} readings in turns.
 """
     print(text)
     if options.write:
-        performance.write("bench.telemetry", text)
+        performance.write("bench.telemetry", text, performance.DETAILS)
     return int(sum(new) > sum(old))
 
 

@@ -9,7 +9,7 @@ PAGE = "docs/reference/record.md"
 INTRODUCTION = """\
 # Fields of a design record
 
-These are the names in YAML, JSON and the API. Every field is optional: [rules](../guides/writing.md) say what
+These are the names in YAML, JSON and the API. Every field is optional: [rules](../design/write.md) say what
 a record of its type and criticality needs. `python -m server.references` writes this page from the code.
 """
 TYPE_NAMES = {"string": "text", "integer": "whole number", "boolean": "`true` or `false`"}

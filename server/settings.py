@@ -159,7 +159,7 @@ AUTH_PASSWORD_VALIDATORS = [
     {"NAME": f"django.contrib.auth.password_validation.{name}"}
     for name in ("UserAttributeSimilarityValidator", "MinimumLengthValidator", "CommonPasswordValidator")
 ]
-# Single sign-on with OpenID Connect. See docs/guides/sign-in.md.
+# Single sign-on with OpenID Connect. See docs/administer/single-sign-on.md.
 OIDC_ISSUER = single_sign_on.validate_issuer(env("OIDC_ISSUER", ""))
 OIDC_CLIENT_ID = env("OIDC_CLIENT_ID", None if OIDC_ISSUER else "")
 OIDC_CLIENT_SECRET = env("OIDC_CLIENT_SECRET", "")

@@ -1,8 +1,9 @@
-"""Takes the pictures of the README and the guides from a fresh demo: `make pictures`."""
+"""Takes the pictures of the README and the manual from a fresh demo and an empty registry: `make pictures`."""
 
 import argparse
 import contextlib
 import io
+import re
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,12 +13,16 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from registry.demo import files
 from server.places import PROJECT
-from tests.running_demo import run_demo
+from tests.e2e.writing import Author
+from tests.running_demo import run_demo, stop
+from tests.server.test_supervise import Registry
 from tests.support import command
 
 FOLDER = PROJECT / "docs" / "images"
 WIDTH, COLORS = 1_440, 256
 PAYMENTS = "/integrations/orders-to-payments"
+RETRIES = "contracts.0.policy.retry"
+FIRST_PASSWORD = "correct horse battery"
 
 
 @dataclass(frozen=True)
@@ -28,6 +33,8 @@ class Picture:
     link: str = ""
     """A link to follow on that page."""
     height: int = 760
+    value: str = ""
+    """The address of a value of the document to click."""
 
 
 OUTAGE = Picture("problems", "ops", "/problems/")
@@ -35,6 +42,7 @@ HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
     Picture("map", "ann", "/landscape/", height=900),
     Picture("editor", "ann", "/integrations/delivery-slots/design/?edit=overview"),
+    Picture("writing", "ann", "/integrations/delivery-slots/design/", value=f"{RETRIES}.max_retries", height=560),
     Picture("history", "ann", f"{PAYMENTS}/changes/"),
     Picture("review", "ivy", "/integrations/shop-to-catalogue/review/"),
     Picture("teams", "ivy", "/teams/", height=600),
@@ -45,6 +53,9 @@ HEALTHY = (
     Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
 PICTURES = (*HEALTHY, OUTAGE)
+FIRST_STEPS = ("first-set-up", "first-new", "template", "first-draft", "first-submit", "first-token")
+"""The pictures of an empty registry, on the way to its first token."""
+NAMES = {picture.name for picture in PICTURES} | set(FIRST_STEPS)
 
 
 def main() -> None:
@@ -57,6 +68,7 @@ def main() -> None:
             url = stack.enter_context(run_demo(Path(folder), copy_tables=False))
         playwright = stack.enter_context(sync_playwright())
         browser = playwright.chromium.launch(executable_path=command.browser(), args=["--no-sandbox"])
+        take_first_steps(browser)
         pages = {username: sign_in(browser, url, username) for username in {picture.username for picture in PICTURES}}
         pages["ops"].goto(f"{PAYMENTS}/live/")
         expect(pages["ops"].locator("#board")).to_contain_text("2 up to date", timeout=90_000)
@@ -64,6 +76,50 @@ def main() -> None:
         for picture in HEALTHY:
             take(pages[picture.username], picture)
         take_outage(pages["ops"])
+
+
+def take_first_steps(browser: Browser) -> None:
+    with tempfile.TemporaryDirectory(prefix="pictures-") as folder:
+        registry = Registry(Path(folder))
+        try:
+            invitation = re.findall(r"http://\S+/sign-in/invitation/\S+", registry.start())[0]
+            page = browser.new_page(color_scheme="light", reduced_motion="reduce")
+            page.set_viewport_size({"width": WIDTH, "height": 860})
+            page.goto(invitation)
+            follow_first_steps(page)
+        finally:
+            stop(registry)
+
+
+def follow_first_steps(page: Page) -> None:
+    page.get_by_label("Your full name").fill("Ada Adams")
+    page.get_by_label("New password", exact=True).fill(FIRST_PASSWORD)
+    page.get_by_label("Alone, for trying it out").check()
+    save(page, "first-set-up")
+    page.get_by_role("button", name="Set up").click()
+
+    page.get_by_role("combobox", name="Consumer", exact=True).fill("Web shop")
+    page.get_by_role("combobox", name="Provider", exact=True).fill("Payments")
+    page.get_by_label("Consumer's team").fill("Shop")
+    page.locator("#address").fill("http://127.0.0.1:9000")
+    page.get_by_label("Criticality").select_option("high")
+    save(page, "first-new")
+    page.get_by_role("button", name="Continue").click()
+
+    page.get_by_text("Back to the draft").click()
+    save(page, "template")
+    scroll_to_block(page, RETRIES)
+    save(page, "first-draft")
+    page.get_by_text("Submit…").first.click()
+
+    page.get_by_label("Keep the remaining defaults").check()
+    page.get_by_label("Confirm with your password").fill(FIRST_PASSWORD)
+    save(page, "first-submit")
+    page.get_by_role("button", name="Sign and approve alone").click()
+
+    page.get_by_role("button", name="Issue a token").click()
+    expect(page.get_by_text("Copy it now")).to_be_visible()
+    save(page, "first-token")
 
 
 def take_outage(page: Page) -> None:
@@ -101,8 +157,20 @@ def take(page: Page, picture: Picture) -> None:
         raise SystemExit(f"{picture.path} doesn't open for {picture.username}.")
     if picture.link:
         page.get_by_role("link", name=picture.link).first.click()
+    if picture.value:
+        Author(page).open(picture.value).select_text()
+        scroll_to_block(page, picture.value)
+    save(page, picture.name)
+
+
+def scroll_to_block(page: Page, address: str) -> None:
+    """Scroll until the block is near the top, below the page's fixed header."""
+    Author(page).find_block(address).evaluate("element => scrollBy(0, element.getBoundingClientRect().top - 125)")
+
+
+def save(page: Page, name: str) -> None:
     page.wait_for_load_state("networkidle")
-    path = FOLDER / f"{picture.name}.png"
+    path = FOLDER / f"{name}.png"
     screenshot = Image.open(io.BytesIO(page.screenshot())).convert("RGB")
     screenshot.quantize(COLORS, Image.Quantize.MEDIANCUT, dither=Image.Dither.NONE).save(path, optimize=True)
     print(f"{path.relative_to(PROJECT)}: {path.stat().st_size // 1_000} kB")

@@ -17,7 +17,11 @@ def run_demo(folder: Path, *, copy_tables: bool) -> Iterator[str]:
         registry.start()
         yield f"http://127.0.0.1:{registry.port}"
     finally:
-        if registry.process:
-            registry.process.terminate()
-            registry.process.wait(2 * STOPS_WITHIN_S)
-        registry.kill_remaining()
+        stop(registry)
+
+
+def stop(registry: Registry) -> None:
+    if registry.process:
+        registry.process.terminate()
+        registry.process.wait(2 * STOPS_WITHIN_S)
+    registry.kill_remaining()

@@ -126,7 +126,7 @@ def main() -> int:
 """
     print(text)
     if options.write:
-        performance.write("bench.pages.against_release", text)
+        performance.write("bench.pages.against_release", text, performance.DETAILS)
     return int(max(ratio for _, ratio in costs.values()) > MAX_RATIO)
 
 

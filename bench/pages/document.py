@@ -47,7 +47,7 @@ def main() -> None:
 """
     print(text)
     if options.write:
-        performance.write("bench.pages.document", text)
+        performance.write("bench.pages.document", text, performance.DETAILS)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,9 @@ from registry.formats.dialects.base import WAIT_SETTINGS
 from registry.models import Integration, Release
 from tests.api.conftest import TokenFactory
 
-GUIDE = (Path(__file__).parents[2] / "docs" / "guides" / "service-developer.md").read_text(encoding="utf-8")
+DOCS = Path(__file__).parents[2] / "docs"
+GUIDE = (DOCS / "services" / "rest.md").read_text(encoding="utf-8")
+REFERENCE = (DOCS / "reference" / "live-settings.md").read_text(encoding="utf-8")
 
 
 @pytest.fixture
@@ -41,7 +43,7 @@ def test_guide_program_reads_settings_then_detects_no_change(
 
 def list_table_fields() -> set[str]:
     """Return the fields in the table's first column. A name without a part has the part of the first in its row."""
-    section = GUIDE.partition("\n## Fields\n")[2].partition("\n## ")[0]
+    section = REFERENCE.partition("\n## Fields\n")[2].partition("\nBeside `contracts`")[0]
     fields: set[str] = set()
     for cell in re.findall(r"^\| (`.*?) \|", section, re.MULTILINE):
         names = re.findall(r"`([\w.]+)", cell)

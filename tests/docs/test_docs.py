@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from server import record_reference, references
-from tests import pictures
 
 PROJECT = Path(__file__).parents[2]
 PAGES = sorted(
@@ -86,13 +85,3 @@ def test_every_command_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/reference/commands.md").read_text(encoding="utf-8")
     commands = {path.stem for path in (PROJECT / "registry/management/commands").glob("[!_]*.py")}
     assert {name for name in commands if f"`{name}" not in reference} == set()
-
-
-def test_every_guide_has_a_picture_that_the_command_takes() -> None:
-    pages = [PROJECT / "README.md", *(PROJECT / "docs" / "guides").glob("*.md")]
-    names_by_page = {page.name: re.findall(r"images/([\w-]+)\.png", page.read_text(encoding="utf-8")) for page in pages}
-    assert [page for page, names in names_by_page.items() if not names] == []
-    feature_texts = (page.read_text(encoding="utf-8") for page in (PROJECT / "docs" / "features").glob("*.md"))
-    used_names = {name for names in names_by_page.values() for name in names}
-    used_names |= {name for text in feature_texts for name in re.findall(r"images/([\w-]+)\.png", text)}
-    assert used_names == {picture.name for picture in pictures.PICTURES}

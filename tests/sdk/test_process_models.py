@@ -23,7 +23,7 @@ from server.places import PROJECT
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import require_node
 
-PAGE = PROJECT / "docs" / "features" / "processes-and-clients.md"
+PAGE = PROJECT / "docs" / "services" / "processes.md"
 
 
 @dataclass

@@ -11,13 +11,13 @@ from sdk_contract.provider import Provider, Reply
 
 from server.places import PROJECT
 
-PAGE = (PROJECT / "docs/features/processes-and-clients.md").read_text(encoding="utf-8")
+PAGES = "".join((PROJECT / "docs/services" / name).read_text("utf-8") for name in ("vendor-clients.md", "test.md"))
 CALLS = {"import openai": "models.list()", "import stripe": "shop.v1.customers.list()"}
 RETRY = {"max_retries": 2, "retry_on_statuses": [503], "delays_ms": [1]}
 
 
 def find_example(words: str) -> str:
-    examples: list[str] = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
+    examples: list[str] = re.findall(r"```python\n(.*?)```", PAGES, re.DOTALL)
     [example] = [example for example in examples if words in example]
     return example
 

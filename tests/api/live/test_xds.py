@@ -26,7 +26,7 @@ from tests.registry.formats.dialects import proxies
 
 CLUSTERS, ROUTES = "/v3/discovery:clusters", "/v3/discovery:routes"
 NAME = "orders-to-payments/payments-api"
-GUIDE = PROJECT / "docs" / "guides" / "service-developer.md"
+GUIDE = PROJECT / "docs" / "services" / "envoy.md"
 HOST = "localhost"
 """Envoy sends the name of the cluster as the Host header, so the cluster is named after the registry's host."""
 

@@ -248,7 +248,7 @@ def test_a_review_that_ended_meanwhile_is_not_signed(provider, review, ann):
 
 
 def test_setup_from_the_guide_gives_each_group_its_access(running, settings, db):
-    guide = (PROJECT / "docs" / "guides" / "sign-in.md").read_text()
+    guide = (PROJECT / "docs" / "administer" / "single-sign-on.md").read_text()
     running.configure(settings, parse_group_mapping(re.findall(r"OIDC_GROUPS='(.*?)'", guide, re.DOTALL)[0]))
 
     def sign_in_as_member(group):

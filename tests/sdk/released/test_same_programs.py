@@ -13,7 +13,7 @@ from tests.sdk.released.echo import Echo
 
 DIFFERENCES: dict[tuple[str, str], dict[str, str]] = {
     ("python", "0.3.0"): {
-        "requests: the contract is waiting": "never sent is no `ReadTimeout`",
+        "requests: the contract is waiting": "never sent no longer raises `ReadTimeout`",
         "requests: paused, own timeout": "also applies to the body",
         "httpx: paused, own timeout": "also applies to the body",
         "async httpx: paused, own timeout": "also applies to the body",
@@ -73,5 +73,5 @@ def test_a_program_differs_only_as_the_page_on_upgrading_says(build_command, lan
     expected = DIFFERENCES.get((language, release), {})
     surprises = [f"{case}: {text or 'same'}" for case, text in differences.items() if bool(text) != (case in expected)]
     assert not surprises, "\n".join(surprises)
-    page = (PROJECT / "docs/reference/upgrade-services.md").read_text()
+    page = (PROJECT / "docs/operate/upgrade.md").read_text()
     assert [words for words in expected.values() if words not in page] == []

@@ -147,6 +147,6 @@ def test_istio_gets_a_host_that_it_knows(host: str, written: str, is_external: b
 def test_the_manual_and_the_dialects_say_which_files_are_untested() -> None:
     tested = {dialect.name for dialect in DIALECTS if dialect.is_tested}
     assert tested == {*CALLERS, "smallrye", "grpc-service-config"}
-    page = (PROJECT / "docs/guides/generated-files.md").read_text()
+    page = (PROJECT / "docs/reference/configuration-formats.md").read_text()
     [line] = [line for line in page.splitlines() if line.startswith("**Untested:**")]
     assert set(re.findall("`(.+?)`", line)) == {dialect.name for dialect in DIALECTS} - tested
