@@ -18,6 +18,7 @@ NEED_DATABASE = ("backup", "restore", "raise_epoch", "verify", "verify_trail")
 COMMANDS = """\
 commands:
   up                    run everything on its own PostgreSQL and Valkey, with demo data unless DEMO=0
+  init --host NAME      write the settings and the files for systemd and nginx, for production on this machine
   migrate               create or upgrade the tables, and grant the application role its rights
   create_administrator  create the first account
   serve                 run the front and the web processes; `front` and `web` run them separately
@@ -38,6 +39,10 @@ def main(arguments: list[str]) -> int:
         parser.print_help()
         return 0 if rest in ([], ["-h"], ["--help"]) else 2
     command, *extra = rest
+    if command == "init":
+        from server.installation.command import main as initialize
+
+        return initialize(extra)
     if command in PROCESSES and command not in WITH_ARGUMENTS and extra:
         parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
     try:

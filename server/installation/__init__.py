@@ -1,0 +1,1 @@
+"""The command `init`, which writes the files of an installation on one machine."""
