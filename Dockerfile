@@ -1,10 +1,11 @@
 # The registry for a deployment: front, web, worker and beat are one image with different commands.
-FROM python:3.14-slim AS packages
+ARG BASE_IMAGE=python:3.14-slim
+FROM $BASE_IMAGE AS packages
 COPY requirements/base.txt /tmp/base.txt
 RUN python -m venv /opt/venv \
     && /opt/venv/bin/pip install --no-cache-dir --require-hashes -r /tmp/base.txt
 
-FROM python:3.14-slim
+FROM $BASE_IMAGE
 ENV PATH=/opt/venv/bin:$PATH PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 \
     MODE=production STATE_DIR=/var/lib/registry STATIC_ROOT=/srv/static DJANGO_SETTINGS_MODULE=server.settings \
     WEB_SOCKET=/run/registry/web.sock HOST=0.0.0.0
@@ -14,17 +15,29 @@ RUN useradd --system --uid 10001 --home-dir /var/lib/registry --create-home regi
 RUN apt-get update && apt-get install -y --no-install-recommends libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1 \
     fonts-noto-core fonts-noto-cjk \
     && rm -rf /var/lib/apt/lists/*
-# `backup` and `restore` need the client programs of the server's version, from PostgreSQL's own packages.
+# `backup` and `restore` need the client programs of the server's version. Debian has one version, and
+# PostgreSQL's own repository has the others.
 ARG POSTGRES_VERSION=18
 RUN apt-get update && apt-get install -y --no-install-recommends postgresql-common \
-    && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
+    && if ! apt-cache pkgnames | grep -qx postgresql-client-$POSTGRES_VERSION; then \
+        /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y; fi \
     && apt-get install -y --no-install-recommends postgresql-client-$POSTGRES_VERSION && rm -rf /var/lib/apt/lists/*
 RUN printf '#!/bin/sh\nPYTHONPATH=/srv/registry exec python -m server "$@"\n' > /usr/local/bin/integration-registry \
     && chmod 755 /usr/local/bin/integration-registry
 COPY --from=packages /opt/venv /opt/venv
 RUN python -c "import pygraphviz"
 WORKDIR /srv/registry
-COPY . .
+COPY manage.py pyproject.toml CHANGELOG.md LICENSE README.md ./
+COPY requirements requirements
+COPY docs docs
+COPY static static
+COPY templates templates
+COPY api api
+COPY console console
+COPY registry registry
+COPY server server
+# Only the pages of the SDKs, which are part of the manual: see .dockerignore.
+COPY sdk sdk
 # Collected at build time; these keys sign nothing and stay in this one step.
 RUN SECRET_KEY=build SIGNING_KEY=$(printf '%064d' 0) ALLOWED_HOSTS=build DATABASE_URL=postgresql://build/build REDIS_URL=redis://build \
     python manage.py collectstatic --no-input -v 0 && python -m compileall -q server registry console api
