@@ -1,4 +1,4 @@
-# A deployment on one host. Secrets are files in deploy/secrets (see docs/guides/operator.md), and never part of this
+# A deployment on one host. Secrets are files in deploy/secrets (see docs/operate/compose.md), and never part of this
 # file.
 # TLS is terminated by a proxy in front of `front`. The proxy has to set X-Forwarded-For and X-Forwarded-Proto.
 

@@ -43,7 +43,7 @@ VARIABLES: dict[str, str | tuple[str, str]] = {
     "REMIND_AFTER_DAYS": "days between reminders of open reviews",
     "NOTICE_RETENTION_DAYS": "days after which notices are deleted",
     "REPORT_EVERY_SECONDS": "how often instances report, 30 or more. Alerts from their reports can be this late",
-    "OUTGOING_PROXY": "the [proxy](../guides/operator.md#outgoing-requests), as `http://user:password@proxy:3128`",
+    "OUTGOING_PROXY": "the [proxy](../operate/network.md#use-a-proxy-or-a-private-ca), as `http://user:password@proxy:3128`",
     "OUTGOING_NO_PROXY": ("loopback and private networks", "networks and domains that are reached directly"),
     "OUTGOING_PROXY_DOMAINS": "trusted domains that the proxy gets by name, without the registry's address check",
     "OUTGOING_CA": "certificates of your own authorities in PEM. `OUTGOING_CA_FILE` names a file with them",

@@ -76,6 +76,6 @@ def test_compose_builds_the_image_once_and_waits_for_the_real_database():
     assert "-h 127.0.0.1" in " ".join(services["postgres"]["healthcheck"]["test"])
 
 
-@pytest.mark.parametrize("path", ["Dockerfile", "docs/guides/operator.md"])
+@pytest.mark.parametrize("path", ["Dockerfile", "docs/operate/install.md"])
 def test_installations_get_the_libraries_of_the_map(path):
     assert MAP_PACKAGES in (PROJECT / path).read_text()
