@@ -6,7 +6,6 @@ import json
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from http import HTTPStatus
 
 from django.contrib.auth.views import redirect_to_login
 from django.http import HttpResponse, HttpResponseRedirect
@@ -41,7 +40,7 @@ def sign_in(request: PageRequest) -> HttpResponse:
 
     template = "registration/sign_in.html"
     context = {"next": next_page, "provider": session.get_provider_name()}
-    return form_pages.handle(request, template, SignInForm, submit, lambda: context, error_status=HTTPStatus.OK)
+    return form_pages.handle(request, template, SignInForm, submit, lambda: context)
 
 
 def code(request: PageRequest) -> HttpResponse:

@@ -8,7 +8,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from console.authoring.descriptions import build_list_url
 from console.current_user import get_user
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.forms.form_pages import Link
 from console.integration import subject
 from console.requests import PageRequest
@@ -71,7 +71,7 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
         "form": form,
         "button": "Read and follow",
     }
-    return render(request, "console/form.html", context, status=422 if form.errors else 200)
+    return render(request, "console/form.html", context, status=get_form_status(form))
 
 
 def _try_follow(form: SourceForm, integration: Integration, by: Person) -> FollowedSource | None:

@@ -83,12 +83,12 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
     sections = request.POST.getlist("section")
     etag = request.POST.get("etag", "")
     if not sections:
-        return _render_restore_page(request, integration, version, "Choose at least one section.", status=422)
+        return _render_restore_page(request, integration, version, "Choose at least one section.", status=400)
     try:
         draft = revisions.restore(integration, version, by=get_user(request), sections=sections, if_match=etag)
     except DomainError as error:
         notice = STALE if isinstance(error, Stale) else f"Nothing was restored. {error.message} {error.fix}"
-        status = 422 if isinstance(error, Invalid) else 409
+        status = 400 if isinstance(error, Invalid) else 409
         return _render_restore_page(request, subject.find(slug), version, notice, status=status)
     messages.success(request, f"Restored from {version}: {_format_sections(sections)}. This is draft {draft.version}.")
     return redirect("submit", slug) if "then_submit" in request.POST else redirect("design", slug)

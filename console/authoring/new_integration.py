@@ -143,5 +143,5 @@ def _render_page(
         "formats": importers.IMPORTERS,
         "brought": brought,
     }
-    status = HTTPStatus.UNPROCESSABLE_ENTITY if form.is_bound else HTTPStatus.OK
+    status = HTTPStatus.BAD_REQUEST if form.is_bound else HTTPStatus.OK
     return render(request, "console/authoring/edit_new.html", context, status=status)

@@ -73,7 +73,7 @@ def _check(source: YamlState) -> HttpResponse:
 def _save(source: YamlState) -> HttpResponse:
     parsed = yaml_marks.parse(source.text)
     if parsed.record is None:
-        return _refuse(source, "problems", f"{format_count(parsed.problems, 'problem')} to fix first.", 422)
+        return _refuse(source, "problems", f"{format_count(parsed.problems, 'problem')} to fix first.", 400)
     work = saving.SaveRequest(source.draft, source.base, documents.dump(parsed.record), get_user(source.request))
     try:
         saved = saving.save(work)

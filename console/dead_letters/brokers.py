@@ -40,7 +40,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     context: dict[str, Any] = {"form": form, "broker": broker, "place": request.POST.get("place", "")}
     if is_test and broker:
         context |= _test_connection(broker, request, by)
-    status = 422 if form.errors or "refused" in context else 200
+    status = 400 if form.errors or "refused" in context else 200
     return render(request, "console/dead_letters/brokers/edit.html", context, status=status)
 
 

@@ -67,7 +67,7 @@ def edit(request: PageRequest, source: int) -> HttpResponse:
     wants_suggestions = may_read and "suggest" in (request.POST or request.GET)
     if wants_suggestions:
         form = _fill_in_suggestions(form, letter_source)
-    error_status = 422
+    error_status = 400
     if form.is_valid() and "preview" not in request.POST and not wants_suggestions:
         try:
             sources.change_conventions(letter_source, **form.cleaned_data, by=by)

@@ -1,6 +1,5 @@
 """The destinations that a source allows."""
 
-from http import HTTPStatus
 from typing import Any
 
 from django import forms
@@ -15,7 +14,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.dead_letters.retry_dialog import get_dialog_url
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -75,7 +74,7 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
         "dialog_url": dialog_url,
         "may_keep": permissions.may_manage_sources(by, letter_source.owner),
     }
-    status = HTTPStatus.UNPROCESSABLE_ENTITY if form.errors else HTTPStatus.OK
+    status = get_form_status(form)
     return render(request, "console/dead_letters/sources/destinations.html", context, status=status)
 
 

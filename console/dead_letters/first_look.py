@@ -14,7 +14,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.lists.listings import clean_param
 from console.requests import PageRequest
 from registry.access import permissions
@@ -100,7 +100,7 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
         "has_teams": permissions.may_manage_catalog(by) or Team.objects.exists(),
         "may_edit_broker": permissions.may_manage_catalog(by),
     }
-    return render(request, "console/dead_letters/sources/pick.html", context, status=422 if form.errors else 200)
+    return render(request, "console/dead_letters/sources/pick.html", context, status=get_form_status(form))
 
 
 @never_cache

@@ -13,7 +13,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.dead_letters.retry_dialog import get_dialog_url
 from console.error_pages import describe_error, get_status
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.requests import PageRequest
@@ -93,7 +93,7 @@ def new(request: PageRequest, slug: str) -> HttpResponse:
             return redirect("source-settings", source.pk)
     head = subject.build_head_context(integration, by=by, tab="dead-letters")
     context = head | {"form": form, "topics": topics, "has_brokers": Broker.objects.filter(is_active=True).exists()}
-    return render(request, "console/dead_letters/sources/new.html", context, status=422 if form.errors else 200)
+    return render(request, "console/dead_letters/sources/new.html", context, status=get_form_status(form))
 
 
 @never_cache
@@ -129,7 +129,7 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         "collection_note": guarantees.describe_collection(letter_source),
         "by_design": guarantees.get_designed_policy(route).label,
     }
-    return render(request, "console/dead_letters/sources/settings.html", context, status=422 if form.errors else status)
+    return render(request, "console/dead_letters/sources/settings.html", context, status=400 if form.errors else status)
 
 
 def _save(source: DeadLetterSource, form: EditSourceForm, posted: QueryDict, by: Person) -> str:

@@ -126,7 +126,7 @@ def _save(sheet: VersionSheet, form: BlockForm) -> HttpResponse:
         return redirect(f"{sheet.url}#block-{edit.address}")
     # A name that is new to the catalog is no mistake. The form offers to add it.
     has_mistakes = any(not node.new_name for node in form.unread_nodes)
-    return _respond(sheet, form, sent_base=sent_base, status=422 if has_mistakes else 200)
+    return _respond(sheet, form, sent_base=sent_base, status=400 if has_mistakes else 200)
 
 
 def _add_to_catalog(sheet: VersionSheet, form: BlockForm, address: str) -> None:

@@ -50,10 +50,10 @@ def _as_view(command: Command) -> Callable[[PageRequest, str], HttpResponse]:
         except DomainError as error:
             message = discussion.describe_error(error, "record")
         if request.htmx:
-            return JsonResponse({"state": "refused", "message": message}, status=422)
+            return JsonResponse({"state": "refused", "message": message}, status=400)
         messages.error(request, message)
         sheet.refused_line = {"pointer": form["at"].value(), "text": form["text"].value(), "message": message}
-        return page.render_page(sheet, status=422)
+        return page.render_page(sheet, status=400)
 
     return view
 

@@ -1,5 +1,6 @@
 """Form fields and functions used by several features."""
 
+from http import HTTPStatus
 from typing import Any
 
 from django import forms
@@ -43,3 +44,10 @@ def add_form_errors(form: forms.BaseForm, error: DomainError) -> None:
         name = getattr(form, "field_names", {}).get(name, name)
         text = f"{problem.message[:1].upper()}{problem.message[1:]}. {problem.fix}"
         form.add_error(name if name in form.fields else None, text)
+
+
+def get_form_status(form: forms.BaseForm) -> HTTPStatus:
+    """Return the status of a page with this form. An invalid form is a 400 on every page."""
+    if form.errors:
+        return HTTPStatus.BAD_REQUEST
+    return HTTPStatus.OK

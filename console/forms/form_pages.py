@@ -9,7 +9,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.requests import PageRequest
 from registry.services.accounts.attempts import TooManyAttempts
 from registry.support.errors import DomainError
@@ -32,7 +32,6 @@ def handle(
     context: Callable[[], dict[str, Any]] = dict,
     *,
     catch: type[DomainError] = DomainError,
-    error_status: int = HTTPStatus.BAD_REQUEST,
 ) -> HttpResponse:
     """Call `submit` with a valid form. Otherwise, or if it refuses, show the form with the reasons.
 
@@ -48,7 +47,7 @@ def handle(
         wait_seconds = error.wait_seconds if isinstance(error, TooManyAttempts) else 0
     if response is None:
         page_context = {"form": form, **context()}
-        response = render(request, template, page_context, status=error_status if form.errors else HTTPStatus.OK)
+        response = render(request, template, page_context, status=get_form_status(form))
     if wait_seconds:
         response.status_code = HTTPStatus.TOO_MANY_REQUESTS
         response["Retry-After"] = wait_seconds

@@ -29,7 +29,7 @@ def away(request: PageRequest) -> HttpResponse:
             until = f"{delegation.last_moment:%d %B %Y}"
             messages.success(request, f"{delegation.delegate.name} can sign for you until {until}.")
             return redirect("account")
-    return account_page(request, {"away_form": form}, status=422)
+    return account_page(request, {"away_form": form}, status=400)
 
 
 @require_POST

@@ -12,7 +12,7 @@ from django.views.decorators.http import require_POST
 from console.current_user import get_user
 from console.document.links import build_field_url
 from console.error_pages import describe_error
-from console.forms.common import SlugChoiceField
+from console.forms.common import SlugChoiceField, get_form_status
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -158,7 +158,7 @@ def match_name(request: PageRequest, key: int, side: str) -> HttpResponse:
         messages.success(request, f"{name} is {form.cleaned_data['system'].name}. {NEXT_COMPARISON}")
         return _redirect_to_list()
     context = {"name": name, "form": form}
-    return render(request, "console/observations/match.html", context, status=422 if form.errors else 200)
+    return render(request, "console/observations/match.html", context, status=get_form_status(form))
 
 
 def names(request: PageRequest) -> HttpResponse:

@@ -102,4 +102,4 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
 
     template = "console/observations/connect.html"
     context = {"environment": place, "server": server}
-    return form_pages.handle(request, template, build_form, submit, lambda: context, catch=Invalid, error_status=422)
+    return form_pages.handle(request, template, build_form, submit, lambda: context, catch=Invalid)

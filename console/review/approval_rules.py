@@ -7,7 +7,7 @@ from django.urls import reverse
 
 from console.current_user import get_user
 from console.forms import form_pages
-from console.forms.common import add_form_errors
+from console.forms.common import add_form_errors, get_form_status
 from console.forms.form_pages import Link
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
@@ -38,4 +38,4 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         "title": f"Edit {rule.name}" if rule else "New approval rule",
         "crumb": Link("Reviews and checks", reverse("approval-rules")),
     }
-    return render(request, form_pages.TEMPLATE, context, status=422 if form.errors else 200)
+    return render(request, form_pages.TEMPLATE, context, status=get_form_status(form))

@@ -120,7 +120,7 @@ def _end_review(
             reviews.request_changes(target, by=by, comment=text)
     except Invalid as invalid:
         return _render_review_page(
-            request, integration, rounds, selected_round, problem=invalid.problems[0], status=422
+            request, integration, rounds, selected_round, problem=invalid.problems[0], status=400
         )
     except DomainError as error:
         status = 403 if isinstance(error, NotAllowed) else 409

@@ -59,7 +59,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         )
     except Invalid as invalid:
         notice = "Not submitted. Missing information is marked below."
-        return _render_submit_page(request, integration, draft, invalid.problems, notice, status=422)
+        return _render_submit_page(request, integration, draft, invalid.problems, notice, status=400)
     except Stale:
         notice = "The draft has changed since you opened this page. Read the changes, then submit again."
         fresh = Revision.objects.get(pk=draft.pk)

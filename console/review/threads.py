@@ -133,9 +133,9 @@ def _go_back(sheet: VersionSheet, anchor: str = "") -> HttpResponse:
 def _refuse(sheet: VersionSheet, error: DomainError, path: str, reply_to: Thread | None = None) -> HttpResponse:
     message = discussion.describe_error(error)
     if sheet.request.htmx:
-        return JsonResponse({"message": message}, status=422)
+        return JsonResponse({"message": message}, status=400)
     context = _build_form_context(sheet, path) | {"problem": message, "reply_to": reply_to}
-    return render(sheet.request, "console/document/comment_page.html", context, status=422)
+    return render(sheet.request, "console/document/comment_page.html", context, status=400)
 
 
 @require_POST

@@ -16,6 +16,7 @@ from django.views.decorators.http import require_http_methods
 from console.accounts.forms import DAYS
 from console.current_user import get_user
 from console.forms import resent_forms
+from console.forms.common import get_form_status
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
@@ -99,7 +100,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
         "form": form if permissions.may_issue_tokens(by) else None,
         "snippets": _build_snippets(integration.slug, contract, url, secret or "paste the token here", needs_address),
     }
-    return render(request, "console/set_up/connect.html", context, status=400 if form.errors else 200)
+    return render(request, "console/set_up/connect.html", context, status=get_form_status(form))
 
 
 def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str, needs_address: bool) -> list[Snippet]:

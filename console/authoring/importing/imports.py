@@ -171,7 +171,7 @@ def choose_file(request: PageRequest, slug: str) -> HttpResponse:
     if upload_result and upload_result.upload:
         return redirect("import-into", slug, upload_result.upload.pk)
     context = {"integration": integration, "revision": draft, "formats": importers.IMPORTERS, "brought": upload_result}
-    return render(request, "console/authoring/import/bring_page.html", context, status=422 if upload_result else 200)
+    return render(request, "console/authoring/import/bring_page.html", context, status=400 if upload_result else 200)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -261,7 +261,7 @@ def _render_page(
     }
     if draft is not None:
         context |= {"integration": draft.integration, "revision": draft}
-    status = 422 if "problems" in context or "wrong" in context else 409 if "notice" in context else 200
+    status = 400 if "problems" in context or "wrong" in context else 409 if "notice" in context else 200
     return render(request, "console/authoring/import/preview.html", context, status=status)
 
 

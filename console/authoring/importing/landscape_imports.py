@@ -30,7 +30,7 @@ def choose(request: PageRequest) -> HttpResponse:
         filename, content = read_upload(request) or (uploads.PASTED, text.encode(errors="replace"))
         landscape_imports.build_plan(content, filename, by=by)
     except Invalid as error:
-        return render(request, CHOOSE_TEMPLATE, {"refused": error, "text": text}, status=422)
+        return render(request, CHOOSE_TEMPLATE, {"refused": error, "text": text}, status=400)
     return redirect(
         "landscape-import-preview", uploads.store(content, filename=filename, format=landscape_imports.FORMAT, by=by).pk
     )
@@ -50,7 +50,7 @@ def preview(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
             messages.success(request, f"{stored_upload.filename} was imported. New entries: {plan.count:,}.")
             return redirect("landscape" if any(row.action == "create" for row in plan.integrations) else "systems")
     except Invalid as error:
-        return render(request, CHOOSE_TEMPLATE, {"refused": error}, status=422)
+        return render(request, CHOOSE_TEMPLATE, {"refused": error}, status=400)
     tables = (
         ("Integrations", "Consumer → provider", plan.integrations),
         ("Systems", "Team", plan.systems),

@@ -155,7 +155,7 @@ HOSTILE: dict[str, dict[str, Any]] = {
 def test_hostile_definitions_break_no_page(browser: Client, ann: Person, write: Any, name: str) -> None:
     texts = {field: text for field, text in HOSTILE[name].items() if isinstance(text, str)}
     fields = {f"contracts.0.definition.{field}": text for field, text in texts.items()}
-    assert OpenBlock(ann, "contracts[payments-api].definition").save(fields).status in (200, 422)
+    assert OpenBlock(ann, "contracts[payments-api].definition").save(fields).status in (200, 400)
     if all(0 < len(text) <= 200_000 and text.isascii() and "\x00" not in text for text in texts.values()):
         write({"protocol": "grpc", "definition": HOSTILE[name]})
         page = browser.get(DOCUMENT)

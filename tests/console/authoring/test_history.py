@@ -175,9 +175,9 @@ def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: P
 
 def test_restore_without_valid_sections_is_refused(second: Integration, by_ann: Client) -> None:
     response = by_ann.post(f"{RESTORE}?from=1.0", {})
-    assert (response.status_code, "Choose at least one section." in text(response)) == (422, True)
+    assert (response.status_code, "Choose at least one section." in text(response)) == (400, True)
     odd = by_ann.post(f"{RESTORE}?from=1.0", {"section": ["\x00", "sla"]})
-    assert (odd.status_code, "is not a section" in text(odd)) == (422, True)
+    assert (odd.status_code, "is not a section" in text(odd)) == (400, True)
     assert "Nothing to restore" in text(by_ann.get(f"{RESTORE}?from=1.2"))
 
 

@@ -58,7 +58,7 @@ def test_copy_source_is_a_text_field_with_many_integrations(
 )
 def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[str, str], problem: str) -> None:
     page = browser.post("/integrations/new/", typed)
-    assert page.status_code == 422
+    assert page.status_code == 400
     assert problem in browsing.text(page).replace(" :", ":")
     assert browsing.form(page, "begin")["name"] == typed.get("name", "")
 

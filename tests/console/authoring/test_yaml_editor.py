@@ -85,7 +85,7 @@ def test_invalid_yaml_is_redisplayed_with_a_fix(
 ) -> None:
     before = load_document(integration)
     page = browser.post(YAML, read_form(browser.get(YAML)) | {"text": text})
-    assert page.status_code == 422
+    assert page.status_code == 400
     assert read_form(page)["text"] == text
     assert problem in unescape(page.content.decode())
     assert load_document(integration) == before

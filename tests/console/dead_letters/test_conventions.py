@@ -76,7 +76,7 @@ def test_a_convention_cannot_show_a_masked_field(source, cora):
     assert f"Error {HIDDEN} Error class" in page
     assert "ann@example.com" not in page
     refused = post(source, cora, id_header="Message.email")
-    assert (refused.status_code, "is masked" in text(refused).lower()) == (422, True)
+    assert (refused.status_code, "is masked" in text(refused).lower()) == (400, True)
 
 
 def test_only_those_who_keep_the_source_see_the_form(source, mallory):

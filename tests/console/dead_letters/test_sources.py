@@ -64,7 +64,7 @@ def test_administrator_creates_and_edits_brokers(production: Environment, browse
         "url": "redis://user:secret@valkey.example.com:6379/0",
     }
     with_password = client.post(reverse("broker-new"), form_data)
-    assert with_password.status_code == 422
+    assert with_password.status_code == 400
     assert "Contains a password. Enter the user and the password in their own fields" in text(with_password)
     saved = client.post(reverse("broker-new"), form_data | {"url": configured.REDIS_URL} | ACTIVE, follow=True)
     assert "valkey-main in Production is saved." in text(saved) and "Pick a dead-letter queue" in text(saved)
@@ -118,7 +118,7 @@ def test_connection_test_reports_success_failure_and_blocked_networks(
     client, address = browse(ada), reverse("broker-edit", args=[broker.pk])
     nothing = client.post(address, {"act": "try", "place": "no.such.stream"})
     assert "The broker responds" in text(nothing)
-    assert client.post(address, {"act": "try", "place": ""}).status_code == 422
+    assert client.post(address, {"act": "try", "place": ""}).status_code == 400
     Broker.objects.update(url="redis://127.0.0.1:1/0")
     silent = client.post(address, {"act": "try", "place": "orders.dead"}).content.decode()
     assert ("is-good" in silent, 'class="notice is-bad" role="status"' in silent) == (False, True)
@@ -157,7 +157,7 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     form_data = form(client.get(address))
     assert {name: form_data[name] for name in params} == {name: str(value) for name, value in params.items()}
     same = client.post(address, form_data | {"place": TOPIC, "masked": "card.number\n", "retention_days": "0"})
-    assert same.status_code == 422
+    assert same.status_code == 400
     assert "Is the source topic itself. Enter the queue or stream that receives failed messages." in text(same)
     assert "Is out of range. Write a number from 1 to 3,650." in text(same)
     assert form(same)["masked"].strip() == "card.number"
@@ -201,7 +201,7 @@ def test_invalid_settings_do_not_enable_reading(
     form_data = form(client.get(address), "settings") | ACTIVE | READ | {"masked": "card.number"}
     for wrong in ({"searchable": "card.number"}, {"retention_days": "x"}):
         response = client.post(address, form_data | wrong)
-        assert (response.status_code, "Nothing was saved. Errors are shown" in text(response)) == (422, True)
+        assert (response.status_code, "Nothing was saved. Errors are shown" in text(response)) == (400, True)
         assert form(response, "settings") | ACTIVE == form_data | wrong
         source.refresh_from_db()
         assert (source.mode, source.masked) == ("counts", [])
@@ -230,11 +230,11 @@ def test_storage_settings_are_saved_or_show_field_errors(
     form_data = form(page, "settings") | {"masked": "card.number", "searchable": "Card.Number\norder.id"}
     response = client.post(address, form_data)
     assert (response.status_code, "which is masked. Searchable values are stored unencrypted" in text(response)) == (
-        422,
+        400,
         True,
     )
     assert form(response, "settings")["searchable"].split() == ["Card.Number", "order.id"]
-    assert client.post(address, form_data | {"searchable": "", "retention_days": "x"}).status_code == 422
+    assert client.post(address, form_data | {"searchable": "", "retention_days": "x"}).status_code == 400
     client.post(
         address,
         form_data | {"searchable": "order.id", "unknown_policy": "hold", "max_redrives": "5", "is_active": "on"},

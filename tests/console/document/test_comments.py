@@ -133,7 +133,7 @@ def test_a_suggestion_is_typed_in_the_documents_words_and_applied_with_one_click
 
 def test_a_script_is_told_why_a_suggestion_is_refused(draft, cora):
     response = send_comment(browse(cora), f"{CONTRACT}.consumer", text="This one.", value="Ledger")
-    assert (response.status_code, Thread.objects.count()) == (422, 0)
+    assert (response.status_code, Thread.objects.count()) == (400, 0)
     assert "“Ledger” is not in the catalog" in response.json()["message"]
 
 

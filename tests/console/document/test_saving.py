@@ -36,7 +36,7 @@ def test_consecutive_saves_build_on_each_other(draft, ann):
 
 def test_an_unreadable_value_keeps_its_text_and_the_others_are_saved(draft, ann):
     block = OpenBlock(ann, "sla").save({"sla.rto": "4 hours"}).save({"sla.rto": "soon", "sla.rpo": "1 day"})
-    assert (block.status, block.fields["sla.rto"]) == (422, "soon")
+    assert (block.status, block.fields["sla.rto"]) == (400, "soon")
     assert "Write 15 minutes, 4 hours or 7 days" in block.text
     assert load_revision().document["sla"] == {"rto": "PT4H", "rpo": "P1D"}
 
@@ -195,7 +195,7 @@ def test_a_finding_comes_and_goes_with_a_save_that_runs_the_rules_once(draft, an
 def test_a_plain_form_keeps_an_unreadable_value_and_saves_the_others(draft, ann):
     block = OpenBlock(ann, "sla")
     page = block.client.post(f"{DESIGN}save/", block.fields | {"sla.rto": "soon", "sla.rpo": "1 day", "act": "done"})
-    assert (page.status_code, form(page, "form-sla")["sla.rto"]) == (422, "soon")
+    assert (page.status_code, form(page, "form-sla")["sla.rto"]) == (400, "soon")
     assert load_revision().document["sla"] == {"rpo": "P1D"}
 
 

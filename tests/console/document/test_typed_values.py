@@ -129,7 +129,7 @@ def test_an_unreadable_value_is_shown_again_with_a_fix(draft, ann, name, typed, 
     address = f"contracts.0.{name}"
     pointer = Node.from_record(draft.record).descend(address).find_block().pointer
     block = OpenBlock(ann, pointer).save({address: typed})
-    assert (block.status, block.fields[address]) == (422, typed)
+    assert (block.status, block.fields[address]) == (400, typed)
     assert note in read_text(block.html.find(id=f"problem-{address}"))
     assert load_revision().etag == draft.etag
 

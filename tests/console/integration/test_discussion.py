@@ -104,7 +104,7 @@ def test_invalid_comment_is_refused_and_keeps_the_input(
     by_cora: Client, review: Review, fields: dict[str, str], message: str
 ) -> None:
     response = post_comment(by_cora, **fields)
-    assert response.status_code == 422
+    assert response.status_code == 400
     html = get_html(response)
     assert message in html
     assert "Why so few?" in html or "text" in fields
@@ -122,8 +122,8 @@ def test_non_participant_cannot_comment(review: Review, cora: Person, mallory: P
     thread = threads.open_thread(review.revision, path="", text="Why?", by=cora)
     client = sign_in(mallory)
     assert 'name="text"' not in client.get(REVIEW_URL).content.decode()
-    assert post_comment(client).status_code == 422
-    assert client.post(f"/integrations/orders-to-payments/threads/{thread.pk}/", {"text": "x"}).status_code == 422
+    assert post_comment(client).status_code == 400
+    assert client.post(f"/integrations/orders-to-payments/threads/{thread.pk}/", {"text": "x"}).status_code == 400
     assert Comment.objects.count() == 1
 
 

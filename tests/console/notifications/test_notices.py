@@ -115,7 +115,7 @@ def test_invalid_delegation_shows_field_errors(
     by_cora: Client, mia: Person, overrides: dict[str, str], message: str
 ) -> None:
     response = by_cora.post("/account/away/", build_absence_form(mia, **overrides))
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert message in get_html(response)
     assert not Delegation.objects.exists()
 
@@ -161,7 +161,7 @@ def test_administrator_edits_approval_rules_that_everyone_can_read(
 )
 def test_invalid_approval_rule_shows_field_errors(by_ada: Client, overrides: dict[str, Any], message: str) -> None:
     response = by_ada.post("/approval-rules/new/", RULE | MINIMUMS | overrides)
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert message in get_html(response)
     assert not ApprovalRule.objects.exists()
 
@@ -183,7 +183,7 @@ def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
 
 def test_webhook_without_https_is_refused(by_ada: Client) -> None:
     response = by_ada.post("/webhooks/new/", WEBHOOK | {"url": "http://hooks.example.com/registry"})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "Is not https" in get_html(response)
 
 

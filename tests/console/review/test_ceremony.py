@@ -41,7 +41,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     browser = browse(ann)
     page = browser.get(SUBMIT)
     assert "Some blanks are left" in text(page)
-    assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 422
+    assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
     assert "RTO (acceptable downtime) is not stated." in text(browse(zoe).get(REVIEW))

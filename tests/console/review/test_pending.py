@@ -34,7 +34,7 @@ def test_pending_comments_are_sent_together_with_a_single_notice(review: Review,
     thread = threads.open_thread(review.revision, path="", text="Why now?", by=ann)
     client = sign_in(cora)
     assert post_pending_comment(client)["Location"] == f"{REVIEW_URL}#block-contracts.0.policy.retry"
-    assert post_pending_comment(client, "sla", text="", value="").status_code == 422
+    assert post_pending_comment(client, "sla", text="", value="").status_code == 400
     post_pending_comment(client, text="Make it one.", value="1")
     client.post(f"{THREADS}{thread.pk}/", {"text": "I wonder, too.", "later": "1"})
     assert "Make it one." in text(client.get(REVIEW_URL))
@@ -90,7 +90,7 @@ def test_a_viewed_section_stays_ticked_until_it_changes(review: Review, cora: Pe
     client.post(f"{REVIEW_URL}viewed/", mark | {"review": str(second.pk)})
     client.post(f"{REVIEW_URL}viewed/", mark | {"review": str(second.pk), "viewed": "0"})
     assert client.get(REVIEW_URL).context["viewed"] == frozenset()
-    assert client.post(f"{REVIEW_URL}viewed/", mark | {"section": "nothing"}).status_code in (400, 409, 422)
+    assert client.post(f"{REVIEW_URL}viewed/", mark | {"section": "nothing"}).status_code in (400, 409, 400)
     assert client.post(f"{REVIEW_URL}viewed/", mark | {"review": "x"}).status_code == 404
 
 

@@ -78,7 +78,7 @@ def test_errors_lead_to_their_field_and_stop_submission(as_: SignInAs, draft: Re
     page = browser.get(SUBMIT)
     assert f'href="{BASE}/design/?edit=overview.purpose"' in page.content.decode()
     response = browser.post(SUBMIT, form(page, "submit") | {"change_note": "Try"})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert form(response, "submit")["change_note"] == "Try"
     assert Revision.objects.get(pk=draft.pk).state == "draft"
 
@@ -100,7 +100,7 @@ def test_each_warning_asks_for_a_justification_that_reviewers_read(
     justification_fields = [name for name in form(page, "submit") if name.startswith("why:")]
     assert len(justification_fields) == 1
     response = browser.post(SUBMIT, form(page, "submit") | {"change_note": "First"})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "A justification is missing." in text(response)
     assert form(response, "submit")["change_note"] == "First"
     browser.post(SUBMIT, form(response, "submit") | {justification_fields[0]: "The network is closed."})
@@ -110,7 +110,7 @@ def test_each_warning_asks_for_a_justification_that_reviewers_read(
 def test_submission_requires_a_change_note(as_: SignInAs, draft: Revision, ann: Person) -> None:
     browser = as_(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "  "})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "The note is missing. Write a few words." in text(response)
 
 
@@ -128,7 +128,7 @@ def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: SignInAs, draft: R
 @pytest.mark.slow
 @pytest.mark.parametrize("post", [{}, {"etag": "\x00", "change_note": "x"}, {"change_note": "\x00", "why:": "x"}])
 def test_odd_submissions_submit_nothing(as_: SignInAs, draft: Revision, ann: Person, post: dict[str, str]) -> None:
-    assert as_(ann).post(SUBMIT, post).status_code in (409, 422)
+    assert as_(ann).post(SUBMIT, post).status_code in (409, 400)
     assert Revision.objects.get(pk=draft.pk).state == "draft"
 
 
@@ -206,7 +206,7 @@ def test_changes_are_requested_with_a_comment(
     browser = as_(cora)
     form_data = {"act": "request-changes", "review": str(review.pk)}
     response = browser.post(REVIEW, form_data | {"words": " "})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "The comment is missing. Write a few words." in text(response)
     assert browser.post(REVIEW, form_data | {"words": "Fewer retries, please."}).status_code == 302
     page = text(as_(ann).get(REVIEW))

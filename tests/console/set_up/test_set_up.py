@@ -226,7 +226,7 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
 def test_a_refusal_marks_one_field_and_adds_nothing_to_the_catalog(catalog, ann, change, field, message):
     sides = {"consumer": "Cart", "consumer_team": "checkout", "provider": "payment-service", "start": "rest"}
     page = browse(ann).post(NEW, sides | change)
-    assert (page.status_code, message in text(page)) == (422, True), text(page)
+    assert (page.status_code, message in text(page)) == (400, True), text(page)
     assert re.findall(r'has-error">\s*<label for="(\w+)"', page.text) == [field]
     assert (System.objects.count(), Team.objects.count(), Integration.objects.count()) == (2, 3, 0)
 

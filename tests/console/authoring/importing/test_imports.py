@@ -107,7 +107,7 @@ def test_missing_upload_returns_404_and_suggests_uploading_again(browser: Client
 
 def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -> None:
     page = upload_file(browser, "openapi: 3.1.0\npaths:\n  /a: *x\ninfo: {}\n", "shop.yaml")
-    assert page.status_code == 422
+    assert page.status_code == 400
     assert (
         "shop.yaml line 3, column 7: *x refers to an anchor (&) that is not defined before it. Write the value out."
         in text(page)
@@ -138,7 +138,7 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
 )
 def test_invalid_file_shows_an_error_and_is_not_stored(browser: Client, content: bytes, message: str) -> None:
     page = upload_file(browser, content, "api.yaml")
-    assert page.status_code == 422
+    assert page.status_code == 400
     assert message in text(page)
     assert not Upload.objects.exists()
 
@@ -156,7 +156,7 @@ def test_hostile_files_break_no_page(browser: Client, name: str, way: str) -> No
     else:
         data["text"] = content.decode("utf-8", "replace")
     page = browser.post(NEW, data)
-    assert page.status_code in (302, 400, 413, 422)
+    assert page.status_code in (302, 400, 413, 400)
     if page.status_code == 302:
         assert browser.get(page["Location"]).status_code == 200
 
@@ -165,7 +165,7 @@ def test_wrong_extension_or_format_choice_can_be_corrected(browser: Client) -> N
     page = upload_file(browser, read_sample("shop.graphql"), "shop.yaml")
     assert page.context["upload"].format == "graphql"
     wrong = resubmit(browser, page, format="proto")
-    assert wrong.status_code == 422
+    assert wrong.status_code == 400
     assert "shop.yaml: line 1, column 1:" in text(wrong)
     assert "does not start a declaration." in text(wrong)
     assert resubmit(browser, wrong, format="graphql").status_code == 200
@@ -239,7 +239,7 @@ def test_import_without_defaults_takes_only_the_file_content(browser: Client) ->
 def test_duplicate_name_error_keeps_the_form_values(browser: Client, integration: Integration) -> None:
     page = upload_file(browser, read_sample("orders.openapi.yaml"))
     response = resubmit(browser, page, name="Orders to payments", other="order-service", project="Renewal", create="1")
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "The short name orders-to-payments is taken." in text(response)
     assert (form(response)["other"], form(response)["project"]) == ("order-service", "Renewal")
 
@@ -400,7 +400,7 @@ def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
 @pytest.mark.slow
 def test_copy_requires_a_source_integration(browser: Client, integration: Integration) -> None:
     response = browser.post(NEW, {"name": "Again", "start": "copy", "copy": ""})
-    assert response.status_code == 422
+    assert response.status_code == 400
     assert "Doesn't match the selected option. Choose the one to copy." in text(response)
     both = browser.post(NEW, {"name": "Again", "start": "events", "copy": "orders-to-payments"})
     assert "Select “A copy”, or clear the menu." in text(both)
