@@ -1,5 +1,7 @@
 """The demo's panel, which breaks and fixes its services. It doesn't exist outside the demo."""
 
+from typing import Any
+
 import redis
 from django.conf import settings
 from django.http import Http404, HttpResponse
@@ -7,10 +9,17 @@ from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from registry.demo import files, switchboard
 from registry.demo.access_file import build_url
 from registry.support.errors import Conflict, NotAllowed
+
+
+class SwitchForm(ActionForm):
+    def __init__(self, *args: Any) -> None:
+        super().__init__(*args)
+        self.fields.update({part: TextField() for part in switchboard.MODES})
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -27,8 +36,8 @@ def panel(request: PageRequest) -> HttpResponse:
 
 
 def _switch(request: PageRequest, client: redis.Redis) -> HttpResponse:
-    for part, modes in switchboard.MODES.items():
-        if (mode := request.POST.get(part, "")) in modes:
+    for part, mode in SwitchForm.read(request).items():
+        if mode in switchboard.MODES[part]:
             switchboard.set_mode(client, part, mode)
     return redirect("demo")
 

@@ -1,7 +1,11 @@
-"""The type of the requests that views receive."""
+"""The types of views, and of the requests that they receive."""
 
-from django.http import HttpRequest
+from collections.abc import Callable
+
+from django.http import HttpRequest, HttpResponseBase
 from django_htmx.middleware import HtmxDetails
+
+View = Callable[..., HttpResponseBase]
 
 
 class PageRequest(HttpRequest):

@@ -1,12 +1,9 @@
 """The URLs of the console."""
 
-from collections.abc import Callable
-
-from django.http import HttpResponseBase
 from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
-from console import demo, redirects, search
+from console import buttons, demo, redirects, search
 from console.accounts import (
     access,
     account,
@@ -28,14 +25,11 @@ from console.authoring import (
     followed_sources,
     history,
     integrations,
-    labels,
     lifecycle,
     lists,
-    new_integration,
     notes,
     presence,
     rules,
-    yaml_editor,
 )
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import custom_fields, editing, environments, landscape, systems, teams, topics
@@ -44,14 +38,12 @@ from console.dead_letters import (
     brokers,
     bulk_actions,
     cause,
-    conventions,
     destinations,
     first_look,
     grouping,
     letter,
     letters,
     redrives,
-    retry_dialog,
     sources,
 )
 from console.document import block_views, commands, old_addresses
@@ -59,28 +51,24 @@ from console.document import page as document
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports
-from console.live import dialects, live, overrides, releases, rollouts
+from console.live import dialects, live, overrides, releases
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
 from console.observations import calls as observed_calls
 from console.observations import telemetry
 from console.problems import page as problems
+from console.requests import View
 from console.review import (
     adopted,
     approval_rules,
     invitations,
-    quick_change,
-    review,
     signing,
-    submit,
     threads,
     verification,
 )
-from console.set_up import connect, connections, invitation, organisation, reviews
+from console.set_up import connect, connections, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
-
-View = Callable[..., HttpResponseBase]
 
 
 class SlugConverter(StringConverter):
@@ -116,7 +104,7 @@ urlpatterns = [
     path("sign-in/new-password/", sign_in.new_password, name="sign-in-new-password"),
     path("sign-in/forgot/", links.forgot, name="password-forgot"),
     path("sign-in/reset/", links.reset, name="password-reset"),
-    path("sign-in/invitation/", invitation.accept, name="invitation"),
+    path("sign-in/invitation/", buttons.INVITATION, name="invitation"),
     path("sign-in/sso/", single_sign_on.start, name="sso"),
     path("sign-in/sso/callback/", single_sign_on.callback, name="sso-callback"),
     path("sign-out/", single_sign_on.sign_out, name="sign-out"),
@@ -142,7 +130,9 @@ urlpatterns = [
     protected_path("people/single-sign-on/", provider_answers.overview, "provider-answers"),
     protected_path("people/invite/", people.invite, "person-invite"),
     protected_path("people/<int:key>/", people.person, "person"),
-    protected_path("people/<int:key>/active/", people.set_active, "person-active"),
+    protected_path("people/<int:key>/active/", buttons.PERSON_ACTIVE, "person-active"),
+    protected_path("people/<int:key>/deactivate/", people.deactivate, "person-deactivate"),
+    protected_path("people/<int:key>/reactivate/", people.reactivate, "person-reactivate"),
     protected_path("people/<int:key>/invite/", people.invite_again, "person-invite-again"),
     protected_path("notices/", notices.notices, "notices"),
     protected_path("notices/<int:key>/", notices.open_notice, "notice"),
@@ -152,16 +142,20 @@ urlpatterns = [
     protected_path("set-up/hide/", organisation.hide_steps, "set-up-hide"),
     protected_path("organisation/", organisation.edit, "organisation"),
     protected_path("organisation/review-dates/", reviews.set_review_periods, "review-periods"),
-    protected_path("organisation/keywords/", reviews.mark_keyword, "mark-keyword"),
-    protected_path("organisation/logo/", organisation.set_logo, "logo"),
+    protected_path("organisation/keywords/", buttons.KEYWORD, "mark-keyword"),
+    protected_path("organisation/keywords/remove/", reviews.unmark_keyword, "unmark-keyword"),
+    protected_path("organisation/logo/", buttons.LOGO, "logo"),
+    protected_path("organisation/logo/remove/", organisation.remove_logo, "logo-remove"),
     moved_path("custom-fields/", "organisation#custom-fields", "custom-fields"),
     protected_path("custom-fields/new/", custom_fields.edit, "custom-field-new"),
-    protected_path("custom-fields/<int:key>/", custom_fields.edit, "custom-field"),
+    protected_path("custom-fields/<int:key>/", buttons.CUSTOM_FIELD, "custom-field"),
+    protected_path("custom-fields/<int:key>/delete/", custom_fields.delete, "custom-field-delete"),
     protected_path("data-flows/", data_flows.flows, "data-flows"),
     protected_path("data-flows/export.<str:format>", data_flows.export, "data-flows-export"),
     protected_path("attachments/<str:digest>/<any:name>", attachments.download, "attachment"),
     protected_path("diagram-frame/", notes.diagram_frame, "diagram-frame"),
-    protected_path("approval-rules/", reviews.reviews_and_checks, "approval-rules"),
+    protected_path("approval-rules/", buttons.APPROVAL_RULES, "approval-rules"),
+    protected_path("approval-rules/general/", reviews.set_rules, "general-rules"),
     protected_path("approval-rules/new/", approval_rules.edit, "approval-rule-new"),
     protected_path("approval-rules/<int:key>/", approval_rules.edit, "approval-rule"),
     protected_path("connections/", connections.connections, "connections"),
@@ -171,19 +165,21 @@ urlpatterns = [
     protected_path("webhooks/<int:key>/edit/", webhooks.edit, "webhook-edit"),
     protected_path("webhooks/<int:key>/new-secret/", webhooks.new_secret, "webhook-new-secret"),
     protected_path("webhooks/deliveries/<int:key>/", webhooks.delivery, "delivery"),
-    protected_path("account/tokens/", account.issue, "token-new"),
+    protected_path("account/tokens/", buttons.NEW_TOKEN, "token-new"),
+    protected_path("account/tokens/personal/", account.issue_personal, "token-personal"),
+    protected_path("account/tokens/service/", account.issue_service, "token-service"),
     protected_path("account/tokens/<int:key>/rotate/", account.rotate, "token-rotate"),
     protected_path("account/tokens/<int:key>/revoke/", account.revoke, "token-revoke"),
     protected_path("integrations/", integrations.integrations, "integrations"),
-    protected_path("integrations/new/", new_integration.new, "integration-new"),
+    protected_path("integrations/new/", buttons.NEW_INTEGRATION, "integration-new"),
     protected_path("landscape/import/", landscape_imports.choose, "landscape-import"),
     protected_path("landscape/import/<uuid:upload>/", landscape_imports.preview, "landscape-import-preview"),
-    protected_path("imports/<uuid:upload>/", imports.new, "import-new"),
+    protected_path("imports/<uuid:upload>/", buttons.IMPORT_NEW, "import-new"),
     protected_path("imports/<uuid:upload>/source/", imports.source, "import-source"),
     protected_path("integrations/<plain:slug>/", overview.overview, "integration"),
     protected_path("integrations/<plain:slug>/design/", document.document, "design"),
     protected_path("integrations/<plain:slug>/design/open/", block_views.open_block, "design-open"),
-    protected_path("integrations/<plain:slug>/design/save/", block_views.save_block, "design-save"),
+    protected_path("integrations/<plain:slug>/design/save/", buttons.BLOCK, "design-save"),
     protected_path("integrations/<plain:slug>/design/add/", commands.add_item, "design-add"),
     protected_path("integrations/<plain:slug>/design/keep/", commands.keep_defaults, "design-keep"),
     protected_path("integrations/<plain:slug>/design/repair/", commands.repair, "design-repair"),
@@ -192,7 +188,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/paper.css", document.print_styles, "paper"),
     protected_path("integrations/<plain:slug>/draft/", document.start_draft, "draft-new"),
     protected_path("integrations/<plain:slug>/edit/", old_addresses.redirect_to_document, "edit-start"),
-    protected_path("integrations/<plain:slug>/edit/yaml/", yaml_editor.edit_yaml, "edit-yaml"),
+    protected_path("integrations/<plain:slug>/edit/yaml/", buttons.YAML, "edit-yaml"),
     protected_path("integrations/<plain:slug>/edit/rename/", old_addresses.redirect_to_document, "edit-rename"),
     protected_path("integrations/<plain:slug>/edit/notes/preview/", notes.preview, "note-preview"),
     protected_path("integrations/<plain:slug>/edit/attachments/new/", attachments.attach, "attachment-new"),
@@ -208,20 +204,25 @@ urlpatterns = [
         "integrations/<plain:slug>/descriptions/<plain:name>/remove/", descriptions.remove, "description-remove"
     ),
     protected_path("integrations/<plain:slug>/sources/new/", followed_sources.follow, "follow-source"),
+    protected_path("integrations/<plain:slug>/sources/<int:key>/", buttons.FOLLOWED_SOURCE, "followed-source"),
     protected_path(
-        "integrations/<plain:slug>/sources/<int:key>/", followed_sources.read_or_unfollow, "followed-source"
+        "integrations/<plain:slug>/sources/<int:key>/unfollow/", followed_sources.unfollow, "unfollow-source"
     ),
     protected_path("integrations/<plain:slug>/import/", imports.choose_file, "import"),
-    protected_path("integrations/<plain:slug>/import/<uuid:upload>/", imports.into_draft, "import-into"),
-    protected_path("integrations/<plain:slug>/submit/", submit.submit, "submit"),
-    protected_path("integrations/<plain:slug>/review/", review.review, "review"),
+    protected_path("integrations/<plain:slug>/import/<uuid:upload>/", buttons.IMPORT_INTO_DRAFT, "import-into"),
+    protected_path("integrations/<plain:slug>/submit/", buttons.SUBMIT, "submit"),
+    protected_path("integrations/<plain:slug>/review/", buttons.REVIEW, "review"),
     protected_path("integrations/<plain:slug>/review/carry/<str:role>/", signing.carry, "carry-over"),
     protected_path("integrations/<plain:slug>/review/viewed/", threads.mark_viewed, "review-viewed"),
-    protected_path("integrations/<plain:slug>/comments/", threads.comments, "comments"),
+    protected_path("integrations/<plain:slug>/comments/", buttons.COMMENTS, "comments"),
+    protected_path("integrations/<plain:slug>/comments/delete/", threads.delete_collected, "comment-delete"),
     protected_path("integrations/<plain:slug>/design/comment/", threads.ask, "comment-form"),
-    protected_path("integrations/<plain:slug>/threads/", threads.begin, "thread-new"),
-    protected_path("integrations/<plain:slug>/threads/<int:key>/", threads.thread, "thread"),
-    protected_path("integrations/<plain:slug>/proposals/<int:key>/", threads.proposal, "proposal"),
+    protected_path("integrations/<plain:slug>/threads/", buttons.NEW_THREAD, "thread-new"),
+    protected_path("integrations/<plain:slug>/threads/<int:key>/", buttons.THREAD, "thread"),
+    protected_path("integrations/<plain:slug>/proposals/<int:key>/", buttons.SUGGESTION, "proposal"),
+    protected_path(
+        "integrations/<plain:slug>/proposals/<int:key>/decline/", threads.decline_suggestion, "proposal-decline"
+    ),
     protected_path("integrations/<plain:slug>/review/sign/<str:role>/", signing.sign, "sign"),
     protected_path("integrations/<plain:slug>/review/withdraw-signature/", signing.withdraw, "signature-withdraw"),
     protected_path("integrations/<plain:slug>/review/invite/", invitations.invite, "reviewer-invite"),
@@ -229,7 +230,9 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/discard/", corrections.discard, "discard"),
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),
-    protected_path("integrations/<plain:slug>/retire/", lifecycle.retire, "retire"),
+    protected_path("integrations/<plain:slug>/retire/", buttons.RETIRE, "retire"),
+    protected_path("integrations/<plain:slug>/retire/agree/", lifecycle.agree_to_retire, "retire-agree"),
+    protected_path("integrations/<plain:slug>/retire/decline/", lifecycle.decline_retirement, "retire-decline"),
     protected_path("integrations/<plain:slug>/changes/", history.history, "changes"),
     moved_path("integrations/<plain:slug>/history/", "changes", "history"),
     protected_path("integrations/<plain:slug>/diff/", difference.difference, "diff"),
@@ -239,65 +242,91 @@ urlpatterns = [
     moved_path("integrations/<plain:slug>/monitoring/", "integration?show=checks#checks", "monitoring"),
     protected_path(
         "integrations/<plain:slug>/monitoring/checks/<plain:environment>/<plain:contract>/",
-        synthetic_checks.edit,
+        buttons.SYNTHETIC_CHECK,
         "synthetic-check",
+    ),
+    protected_path(
+        "integrations/<plain:slug>/monitoring/checks/<plain:environment>/<plain:contract>/stop/",
+        synthetic_checks.stop,
+        "synthetic-check-stop",
     ),
     protected_path("integrations/<plain:slug>/live/", live.live, "live"),
     protected_path("integrations/<plain:slug>/live/connect/", connect.connect, "connect"),
     moved_path("integrations/<plain:slug>/live/releases/", "changes", "releases"),
     protected_path("integrations/<plain:slug>/live/diff/", releases.diff, "releases-diff"),
-    protected_path("integrations/<plain:slug>/live/release/", releases.release, "release"),
+    protected_path("integrations/<plain:slug>/live/release/", buttons.RELEASE, "release"),
     protected_path("integrations/<plain:slug>/live/roll-back/", releases.roll_back, "roll-back"),
     protected_path("integrations/<plain:slug>/live/scheduled/<int:key>/cancel/", releases.cancel, "scheduled-cancel"),
-    protected_path("integrations/<plain:slug>/live/rollouts/<int:key>/", rollouts.rollout, "rollout"),
-    protected_path("integrations/<plain:slug>/live/change/", quick_change.change, "live-change"),
+    protected_path("integrations/<plain:slug>/live/rollouts/<int:key>/", buttons.ROLLOUT, "rollout"),
+    protected_path("integrations/<plain:slug>/live/change/", buttons.QUICK_CHANGE, "live-change"),
     protected_path("integrations/<plain:slug>/live/stop-retries/", overrides.stop_retries, "stop-retries"),
     protected_path("integrations/<plain:slug>/live/open-breaker/", overrides.open_breaker, "open-breaker"),
     protected_path("integrations/<plain:slug>/live/override/picture/", overrides.picture, "override-picture"),
-    protected_path("integrations/<plain:slug>/live/override/", overrides.begin, "override-new"),
-    protected_path("integrations/<plain:slug>/live/overrides/<int:key>/", overrides.override, "override"),
+    protected_path("integrations/<plain:slug>/live/override/", buttons.NEW_OVERRIDE, "override-new"),
+    protected_path("integrations/<plain:slug>/live/overrides/<int:key>/", buttons.OVERRIDE, "override"),
     protected_path("integrations/<plain:slug>/libraries/", dialects.libraries, "dialects"),
     protected_path("integrations/<plain:slug>/libraries/<str:name>/", dialects.libraries, "dialect"),
     protected_path("integrations/<plain:slug>/libraries/<str:name>/file/", dialects.download, "dialect-file"),
     protected_path("integrations/<plain:slug>/exports/", exports.exports, "exports"),
     protected_path("integrations/<plain:slug>/exports/<str:name>/", exports.export, "export"),
     protected_path("observations/", problems.redirect_observations, "observations"),
-    protected_path("observations/calls/", observed_calls.calls, "observed-calls"),
+    protected_path("observations/calls/", buttons.OBSERVED_CALLS, "observed-calls"),
+    protected_path("observations/calls/separate/", observed_calls.separate, "observed-name-separate"),
     protected_path("observations/<int:key>/accept/", observation_actions.accept, "observation-accept"),
-    protected_path("observations/decide/", observation_actions.decide, "observations-decide"),
+    protected_path("observations/decide/", buttons.OBSERVATIONS, "observations-decide"),
+    protected_path("observations/submit/", observation_actions.draft_and_submit, "observations-submit"),
+    protected_path("observations/ignore/", observation_actions.ignore, "observations-ignore"),
     protected_path("observations/sign/", adopted.sign_adopted, "sign-adopted"),
-    protected_path("observations/names/", observation_actions.names, "observed-names"),
+    protected_path("observations/names/", buttons.OBSERVED_NAMES, "observed-names"),
+    protected_path("observations/names/undo/", observation_actions.undo_name_rule, "observed-name-undo"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),
-    protected_path("observations/<int:key>/names/<str:side>/", observation_actions.match_name, "observed-name"),
+    protected_path("observations/<int:key>/names/<str:side>/", buttons.OBSERVED_NAME, "observed-name"),
+    protected_path(
+        "observations/<int:key>/names/<str:side>/ignore/", observation_actions.ignore_name, "observed-name-ignore"
+    ),
     moved_path("observations/telemetry/", "connections#telemetry", "telemetry"),
-    protected_path("observations/telemetry/<plain:environment>/", telemetry.connect, "telemetry-connect"),
+    protected_path("observations/telemetry/<plain:environment>/", buttons.TELEMETRY, "telemetry-connect"),
+    protected_path(
+        "observations/telemetry/<plain:environment>/disconnect/", telemetry.disconnect, "telemetry-disconnect"
+    ),
     moved_path(
         "integrations/<plain:slug>/observations/", "integration?show=observed#observed", "integration-observations"
     ),
     moved_path("alerts/", "problems?source=alerts", "alerts"),
     protected_path("dead-letters/", letters.dead_letters, "dead-letters"),
-    protected_path("dead-letters/letters/<int:letter>/", letter.letter, "letter"),
+    protected_path("dead-letters/letters/<int:letter>/", buttons.LETTER, "letter"),
     protected_path("dead-letters/letters/<int:letter>/edit/", letter.edit, "letter-edit"),
     protected_path("dead-letters/letters/<int:letter>/raw/", letter.raw, "letter-raw"),
     protected_path("dead-letters/<int:source>/", letters.source, "source"),
-    protected_path("dead-letters/<int:source>/causes/", grouping.change_causes, "causes-change"),
+    protected_path("dead-letters/<int:source>/causes/", buttons.CAUSES, "causes-change"),
+    protected_path("dead-letters/<int:source>/causes/merge/", grouping.merge, "causes-merge"),
+    protected_path("dead-letters/<int:source>/causes/separate/", grouping.separate, "causes-separate"),
     protected_path("dead-letters/<int:source>/causes/<int:group>/", cause.cause, "cause"),
-    protected_path("dead-letters/<int:source>/letters/", letters.letter_list, "letters"),
+    protected_path("dead-letters/<int:source>/letters/", buttons.LETTERS, "letters"),
     protected_path("dead-letters/<int:source>/letters/all/", bulk_actions.bulk_action, "letters-all"),
-    protected_path("dead-letters/<int:source>/letters/search/", letters.search, "letters-search"),
+    protected_path("dead-letters/<int:source>/letters/search/", buttons.LETTER_SEARCH, "letters-search"),
+    protected_path("dead-letters/<int:source>/letters/search/stop/", letters.stop_search, "letters-search-stop"),
+    protected_path(
+        "dead-letters/<int:source>/letters/search/continue/", letters.continue_search, "letters-search-continue"
+    ),
     protected_path("dead-letters/<int:source>/letters/export.<str:format>", letters.export, "letters-export"),
     protected_path("dead-letters/redrives/", redrives.all_redrives, "redrives"),
-    protected_path("dead-letters/redrives/<int:job>/", redrives.redrive, "redrive"),
-    protected_path("dead-letters/<int:source>/redrive/", retry_dialog.retry, "redrive-new"),
+    protected_path("dead-letters/redrives/<int:job>/", buttons.REDRIVE, "redrive"),
+    protected_path("dead-letters/<int:source>/redrive/", buttons.RETRY, "redrive-new"),
     protected_path("dead-letters/<int:source>/settings/", sources.source_settings, "source-settings"),
-    protected_path("dead-letters/<int:source>/conventions/", conventions.edit, "source-conventions"),
-    protected_path("dead-letters/<int:source>/destinations/", destinations.source_destinations, "source-destinations"),
-    protected_path("dead-letters/<int:source>/look/", first_look.look, "source-look"),
+    protected_path("dead-letters/<int:source>/conventions/", buttons.CONVENTIONS, "source-conventions"),
+    protected_path("dead-letters/<int:source>/destinations/", buttons.DESTINATIONS, "source-destinations"),
+    protected_path("dead-letters/<int:source>/destinations/remove/", destinations.remove, "destination-remove"),
+    protected_path(
+        "dead-letters/<int:source>/destinations/remove-alias/", destinations.remove_alias, "destination-alias-remove"
+    ),
+    protected_path("dead-letters/<int:source>/look/", buttons.LOOK, "source-look"),
+    protected_path("dead-letters/<int:source>/take-over/", first_look.take_over, "source-take-over"),
     protected_path("dead-letters/<int:source>/design/", first_look.start_design, "source-design"),
-    protected_path("brokers/<int:key>/queues/", first_look.pick_queue, "broker-queues"),
+    protected_path("brokers/<int:key>/queues/", buttons.QUEUES, "broker-queues"),
     moved_path("brokers/", "connections#brokers", "brokers"),
     protected_path("brokers/new/", brokers.edit, "broker-new"),
-    protected_path("brokers/<int:key>/", brokers.edit, "broker-edit"),
+    protected_path("brokers/<int:key>/", buttons.BROKER, "broker-edit"),
     moved_path("live/", "problems", "board"),
     protected_path("demo/", demo.panel, "demo"),
     protected_path("landscape/", landscape.landscape, "landscape"),
@@ -321,12 +350,14 @@ urlpatterns = [
     protected_path("environments/<plain:slug>/", environments.environment, "environment"),
     protected_path("environments/<plain:slug>/edit/", editing.edit_environment, "environment-edit"),
     protected_path("environments/<plain:slug>/delete/", editing.delete_environment, "environment-delete"),
-    protected_path("lists/integrations/labels/", labels.label, "labels"),
+    protected_path("lists/integrations/labels/", buttons.LABELS, "labels"),
     protected_path("lists/integrations/export.<str:format>", list_exports.integrations, "integrations-export"),
     protected_path("lists/<plain:page>/views/", lists.views, "list-views"),
-    protected_path("lists/<plain:page>/views/<int:key>/", lists.view, "list-view"),
+    protected_path("lists/<plain:page>/views/<int:key>/", buttons.LIST_VIEW, "list-view"),
+    protected_path("lists/<plain:page>/views/<int:key>/delete/", lists.delete_view, "list-view-delete"),
     protected_path("lists/<plain:page>/default/", lists.set_default, "list-default"),
-    protected_path("lists/<plain:page>/columns/", lists.set_columns, "list-columns"),
+    protected_path("lists/<plain:page>/columns/", buttons.LIST_COLUMNS, "list-columns"),
+    protected_path("lists/<plain:page>/columns/reset/", lists.reset_columns, "list-columns-reset"),
     moved_path("tags/", "organisation#tags", "tags"),
     protected_path("trail/", log.audit_log, "audit-log"),
     protected_path("trail/export.<str:format>", export.audit_log, "audit-log-export"),

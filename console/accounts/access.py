@@ -8,6 +8,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Person, filter_by_permission
@@ -17,13 +18,17 @@ from registry.support.errors import DomainError
 MAX_NAMES = 20
 
 
+class ModeForm(ActionForm):
+    mode = TextField()
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def set_mode(request: PageRequest) -> HttpResponse:
     if request.method != "POST":
         return redirect(reverse("people", fragment="access"))
     by = get_user(request)
     permissions.require_access_editor(by)
-    mode = request.POST.get("mode")
+    mode = ModeForm.read(request)["mode"]
     if mode not in ("strict", "open"):
         raise DomainError("The mode is missing.", "Choose strict or open.")
     modes.set_mode(is_strict=mode == "strict", by=by)

@@ -1,7 +1,8 @@
 """The user's own account: signing in, tokens, delegations and sessions."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import timedelta
+from functools import partial
 
 from django.contrib import messages
 from django.db.models import Q, QuerySet
@@ -15,6 +16,9 @@ from console.accounts import security
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.current_user import get_user
 from console.forms import resent_forms
+from console.forms.action_forms import ActionForm, TextField
+from console.forms.common import get_form_status
+from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Delegation, Person, Token
@@ -22,6 +26,10 @@ from registry.services.accounts import tokens
 from registry.support.errors import DomainError
 
 MAX_TOKENS = 200
+
+
+class RotationForm(ActionForm):
+    hours = TextField()
 
 
 def account(request: PageRequest) -> HttpResponse:
@@ -36,31 +44,34 @@ def render_page(request: PageRequest, extra_context: Mapping[str, object], *, st
 
 @never_cache
 @require_POST
-def issue(request: PageRequest) -> HttpResponse:
-    """Create a token and show it once, in this response only. It is never stored in a session or a message."""
-    by = get_user(request)
-    is_service = request.POST.get("kind") == Token.Kind.SERVICE
-    form = ServiceTokenForm(request.POST) if is_service else PersonalTokenForm(request.POST)
+def issue_personal(request: PageRequest) -> HttpResponse:
+    form = PersonalTokenForm(request.POST)
     if not form.is_valid():
-        context = {"service_form" if is_service else "personal_form": form}
-        return render_page(request, context, status=400)
+        return render_page(request, {"personal_form": form}, status=get_form_status(form))
+    issue = partial(tokens.issue_personal, person=get_user(request), is_read_only=form.cleaned_data["is_read_only"])
+    return _issue_once(request, form.cleaned_data, issue)
+
+
+@never_cache
+@require_POST
+def issue_service(request: PageRequest) -> HttpResponse:
+    form = ServiceTokenForm(request.POST)
+    if not form.is_valid():
+        return render_page(request, {"service_form": form}, status=get_form_status(form))
+    cleaned = form.cleaned_data
+    issue = partial(tokens.issue_service, system=cleaned["system"], environment=cleaned["environment"])
+    return _issue_once(request, cleaned, issue)
+
+
+def _issue_once(request: PageRequest, cleaned: FormData, issue: Callable[..., tuple[Token, str]]) -> HttpResponse:
+    """Create a token and show it once, in this response only. It is never stored in a session or a message."""
     if resent_forms.is_resent(request):
         messages.info(request, resent_forms.NOTICE)
         return redirect("account")
-    cleaned = form.cleaned_data
-    expires_at = timezone.now() + timedelta(days=cleaned["days"]) if cleaned["days"] else None
-    if is_service:
-        token, secret = tokens.issue_service(
-            name=cleaned["name"],
-            system=cleaned["system"],
-            environment=cleaned["environment"],
-            by=by,
-            expires_at=expires_at,
-        )
-    else:
-        token, secret = tokens.issue_personal(
-            name=cleaned["name"], person=by, by=by, expires_at=expires_at, is_read_only=cleaned["is_read_only"]
-        )
+    expires_at = None
+    if cleaned["days"]:
+        expires_at = timezone.now() + timedelta(days=cleaned["days"])
+    token, secret = issue(name=cleaned["name"], expires_at=expires_at, by=get_user(request))
     return render_page(request, {"issued": token, "plain": secret})
 
 
@@ -69,7 +80,7 @@ def issue(request: PageRequest) -> HttpResponse:
 def rotate(request: PageRequest, key: int) -> HttpResponse:
     """Replace a token, and show the new one once."""
     by = get_user(request)
-    hours = request.POST.get("hours", "")
+    hours = RotationForm.read(request)["hours"]
     old_token = get_object_or_404(_select_tokens(by), pk=key)
     if hours not in OVERLAPS:
         raise DomainError("The token was not rotated.", "Choose when the old token stops working.")

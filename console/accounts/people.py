@@ -100,11 +100,18 @@ def _describe_duties(user: Person) -> dict[str, Any]:
 
 
 @require_POST
-def set_active(request: PageRequest, key: int) -> HttpResponse:
+def deactivate(request: PageRequest, key: int) -> HttpResponse:
     user = get_object_or_404(_select_manageable_people(request), pk=key)
-    is_active = "reactivate" in request.POST
-    people.set_active(user, is_active=is_active, by=get_user(request))
-    messages.success(request, f"{user.name} is {'reactivated' if is_active else 'deactivated'}.")
+    people.set_active(user, is_active=False, by=get_user(request))
+    messages.success(request, f"{user.name} is deactivated.")
+    return redirect("person", key)
+
+
+@require_POST
+def reactivate(request: PageRequest, key: int) -> HttpResponse:
+    user = get_object_or_404(_select_manageable_people(request), pk=key)
+    people.set_active(user, is_active=True, by=get_user(request))
+    messages.success(request, f"{user.name} is reactivated.")
     return redirect("person", key)
 
 

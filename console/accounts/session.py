@@ -18,11 +18,20 @@ from django.utils.http import url_has_allowed_host_and_scheme
 from django.views.decorators.http import require_POST
 
 from console.error_pages import EXPIRED_FORM, render_error
+from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from registry.models import Person
 from registry.services.accounts import sessions
 
 YEAR_SECONDS = 365 * 24 * 60 * 60
+
+
+class NextPageForm(ActionForm):
+    next = TextField()
+
+
+class ThemeForm(ActionForm):
+    theme = TextField()
 
 
 @transaction.atomic
@@ -37,7 +46,7 @@ def begin(request: PageRequest, person: Person, method: str) -> None:
 
 def get_next_page(request: PageRequest, *, default: str = "home") -> str:
     """Return the address in the parameter `next`, if it belongs to this site."""
-    requested_url = request.POST.get("next") or request.GET.get("next", "")
+    requested_url = NextPageForm.read(request)["next"] or request.GET.get("next", "")
     is_ours = url_has_allowed_host_and_scheme(requested_url, {request.get_host()}, require_https=request.is_secure())
     return requested_url if is_ours else reverse(default)
 
@@ -87,7 +96,7 @@ def handle_csrf_failure(request: PageRequest, reason: str = "") -> HttpResponse:
 def theme(request: PageRequest) -> HttpResponse:
     """Store the chosen theme in a cookie, so that the server can render pages in that theme from the start."""
     response = HttpResponseRedirect(get_next_page(request))
-    theme_name = request.POST.get("theme", "")
+    theme_name = ThemeForm.read(request)["theme"]
     if theme_name in {"light", "dark"}:
         response.set_cookie(
             "theme",

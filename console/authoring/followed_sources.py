@@ -89,11 +89,14 @@ def _try_follow(form: SourceForm, integration: Integration, by: Person) -> Follo
 
 
 @require_POST
-def read_or_unfollow(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Read a source now, or stop following it."""
+def read_now(request: PageRequest, slug: str, key: int) -> HttpResponse:
     source = get_object_or_404(subject.find(slug).followed_sources, pk=key)
-    if "stop" not in request.POST:
-        return _report_outcome(request, followed_sources.read_now(source, by=get_user(request)))
+    return _report_outcome(request, followed_sources.read_now(source, by=get_user(request)))
+
+
+@require_POST
+def unfollow(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    source = get_object_or_404(subject.find(slug).followed_sources, pk=key)
     followed_sources.unfollow(source, by=get_user(request))
     messages.success(request, "The source is no longer followed.")
     return redirect(build_list_url(slug))

@@ -12,6 +12,7 @@ from console.authoring import timeline
 from console.authoring.drafts import render_no_draft
 from console.comparisons.comparison import Comparison
 from console.current_user import get_user
+from console.forms.action_forms import EtagForm, FlagField, TextListField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
@@ -25,6 +26,11 @@ from registry.support.errors import DomainError, Invalid, Stale
 STALE = (
     "The draft was saved again since you opened this page, so nothing was restored. This is what it would change now."
 )
+
+
+class RestoreForm(EtagForm):
+    section = TextListField()
+    then_submit = FlagField()
 
 
 def history(request: PageRequest, slug: str) -> HttpResponse:
@@ -80,8 +86,8 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
     permissions.require_writer(get_user(request), integration)
     if request.method != "POST":
         return _render_restore_page(request, integration, version)
-    sections = request.POST.getlist("section")
-    etag = request.POST.get("etag", "")
+    typed = RestoreForm.read(request)
+    sections, etag = typed["section"], typed["etag"]
     if not sections:
         return _render_restore_page(request, integration, version, "Choose at least one section.", status=400)
     try:
@@ -91,7 +97,7 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
         status = 400 if isinstance(error, Invalid) else 409
         return _render_restore_page(request, subject.find(slug), version, notice, status=status)
     messages.success(request, f"Restored from {version}: {_format_sections(sections)}. This is draft {draft.version}.")
-    return redirect("submit", slug) if "then_submit" in request.POST else redirect("design", slug)
+    return redirect("submit", slug) if typed["then_submit"] else redirect("design", slug)
 
 
 def _render_restore_page(
@@ -103,7 +109,7 @@ def _render_restore_page(
     target = draft or integration.in_force
     assert target is not None
     comparison = Comparison(target.record, version.record)
-    checked = request.POST.getlist("section") if request.method == "POST" else None
+    checked = RestoreForm.read(request)["section"] if request.method == "POST" else None
     context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "version": version,
         "draft": draft,

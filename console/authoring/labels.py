@@ -9,8 +9,11 @@ from django.db.models import Count, QuerySet
 from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
+from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, FlagField, TextField, TextListField
+from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.lists.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
@@ -27,65 +30,103 @@ MAX_CHOICES = 500
 
 @dataclass(frozen=True, slots=True)
 class BulkAction:
-    """A bulk action: the label of its button, and the function that applies the typed value."""
+    """The words of a bulk action."""
 
     name: str
     verb: str
     past_tense: str
-    do: Callable[[list[int], QueryDict, Person], BulkOutcome]
 
 
-def _set_owner(keys: list[int], params: QueryDict, by: Person) -> BulkOutcome:
-    username = params.get("owner", "").strip()
-    owner = scoping.select_people().filter(username=username.replace("\x00", "")).first() if username else None
-    if username and owner is None:
-        raise Invalid([Problem("owner", "is not a known username", "Choose one of the list, or leave it empty.")])
-    return labels.set_owner(keys, owner, by=by)
+TAG = BulkAction("tag", "Tag", "tagged")
+UNTAG = BulkAction("untag", "Untag", "untagged")
+SET_OWNER = BulkAction("owner", "Set owner of", "assigned to that owner")
+ACTIONS = {action.name: action for action in (TAG, UNTAG, SET_OWNER)}
 
 
-ACTIONS = {
-    action.name: action
-    for action in (
-        BulkAction("tag", "Tag", "tagged", lambda keys, params, by: labels.tag(keys, _parse_tags(params), by=by)),
-        BulkAction(
-            "untag", "Untag", "untagged", lambda keys, params, by: labels.untag(keys, params.getlist("tags"), by=by)
-        ),
-        BulkAction("owner", "Set owner of", "assigned to that owner", _set_owner),
-    )
-}
+class SelectionForm(ActionForm):
+    query = TextField()
+    keys = TextField()
+    all = FlagField()
+    chosen = TextListField()
 
 
+class TagsForm(ActionForm):
+    tags = TextListField()
+
+
+class OwnerForm(ActionForm):
+    owner = TextField()
+
+
+@require_safe
 def label(request: PageRequest) -> HttpResponse:
-    """GET lists the selected integrations and asks for tags or an owner. POST changes exactly the listed ones."""
+    """List the selected integrations, and ask for tags or an owner."""
     by = get_user(request)
     permissions.require_labeler(by)
-    params = request.POST if request.method == "POST" else request.GET
-    action = ACTIONS.get(params.get("act", ""))
+    action = ACTIONS.get(request.GET.get("act", ""))
     if action is None:
         raise Http404("Unknown action.")
-    list_query = ListQuery.parse(INTEGRATIONS.load_custom_fields(), QueryDict(params.get("query", "")))
-    keys = _select_keys(params, list_query, by)
-    if request.method != "POST":
-        return _render_page(request, action, keys, list_query)
+    form = SelectionForm(request.GET)
+    form.full_clean()
+    return _render_page(request, action, *_load_selection(form.cleaned_data, by))
+
+
+@require_POST
+def tag(request: PageRequest) -> HttpResponse:
+    tags = " ".join(TagsForm.read(request)["tags"]).replace(",", " ").split()
+    return _apply(request, TAG, lambda keys: labels.tag(keys, tags, by=get_user(request)))
+
+
+@require_POST
+def untag(request: PageRequest) -> HttpResponse:
+    tags = TagsForm.read(request)["tags"]
+    return _apply(request, UNTAG, lambda keys: labels.untag(keys, tags, by=get_user(request)))
+
+
+@require_POST
+def set_owner(request: PageRequest) -> HttpResponse:
+    username = OwnerForm.read(request)["owner"].strip()
+    return _apply(request, SET_OWNER, lambda keys: labels.set_owner(keys, _find_owner(username), by=get_user(request)))
+
+
+def _find_owner(username: str) -> Person | None:
+    if not username:
+        return None
+    owner: Person | None = scoping.select_people().filter(username=username.replace("\x00", "")).first()
+    if owner is None:
+        raise Invalid([Problem("owner", "is not a known username", "Choose one of the list, or leave it empty.")])
+    return owner
+
+
+def _apply(request: PageRequest, action: BulkAction, change: Callable[[list[int]], BulkOutcome]) -> HttpResponse:
+    """Change exactly the integrations that the page listed."""
+    by = get_user(request)
+    permissions.require_labeler(by)
+    keys, list_query = _load_selection(SelectionForm.read(request), by)
     try:
-        outcome = action.do(keys, request.POST, by)
+        outcome = change(keys)
     except Invalid as error:
         return _render_page(request, action, keys, list_query, problem=error.problems[0])
     _report_outcome(request, action, outcome)
     return redirect(f"{reverse('integrations')}?{list_query.query or 'order=name'}")
 
 
-def _select_keys(params: QueryDict, list_query: ListQuery, by: Person) -> list[int]:
+def _load_selection(selection: FormData, by: Person) -> tuple[list[int], ListQuery]:
+    list_query = ListQuery.parse(INTEGRATIONS.load_custom_fields(), QueryDict(selection["query"]))
+    return _select_keys(selection, list_query, by), list_query
+
+
+def _select_keys(selection: FormData, list_query: ListQuery, by: Person) -> list[int]:
     """Return the keys of the listed integrations, or of all found, or of the selected ones.
 
     At most `MAX_AT_ONCE + 1` keys are returned; the extra key means that there are too many.
     """
-    if listed_keys := params.get("keys", ""):
+    if listed_keys := selection["keys"]:
         return [int(key) for key in listed_keys.split(",") if parse_number(key)]
-    if "all" in params:
+    if selection["all"]:
         integrations = Integration.objects.listing(**list_query.to_arguments(by))
     else:
-        slugs = [slug.replace("\x00", "") for slug in params.getlist("chosen")]
+        slugs = [slug.replace("\x00", "") for slug in selection["chosen"]]
         integrations = Integration.objects.filter(slug__in=slugs[:MAX_AT_ONCE])
     return list(integrations.order_by("name", "id").values_list("pk", flat=True)[: MAX_AT_ONCE + 1])
 
@@ -97,6 +138,7 @@ def _render_page(
     rows = Integration.objects.filter(pk__in=[] if too_many else keys)
     changeable = rows.exclude(state=Integration.State.RETIRED)
     count = changeable.count()
+    tags = TagsForm.read(request)["tags"]
     context = {
         "act": action,
         "list_query": list_query,
@@ -109,8 +151,8 @@ def _render_page(
         "more": max(0, count - MAX_NAMES),
         "refused": rows.filter(state=Integration.State.RETIRED).only("name", "slug")[:MAX_NAMES],
         "refused_count": rows.count() - count,
-        "typed": request.POST,
-        "ticked": request.POST.getlist("tags"),
+        "typed": OwnerForm.read(request) | {"tags": " ".join(tags)},
+        "ticked": tags,
     }
     return render(
         request, "console/lists/label.html", context | _list_choices(action, changeable), status=400 if problem else 200
@@ -126,10 +168,6 @@ def _list_choices(action: BulkAction, rows: QuerySet[Integration]) -> dict[str, 
         used_tags = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))
         return {"tags": used_tags.order_by("slug")[:MAX_CHOICES]}
     return {"tags": Tag.objects.in_use()[:MAX_CHOICES]}
-
-
-def _parse_tags(params: QueryDict) -> list[str]:
-    return params.get("tags", "").replace(",", " ").split()
 
 
 def _report_outcome(request: PageRequest, action: BulkAction, outcome: BulkOutcome) -> None:

@@ -6,9 +6,10 @@ from typing import Any
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, ReasonForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
@@ -19,17 +20,25 @@ from registry.services.authoring import lifecycle, review_dates
 from registry.support.errors import Invalid
 
 
+class DeprecationForm(ReasonForm):
+    ends_on = TextField(default=None)
+
+
+class ConfirmationForm(ActionForm):
+    version = TextField()
+    remark = TextField()
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def deprecate(request: PageRequest, slug: str) -> HttpResponse:
     """Show what deprecating does, and ask for a reason."""
     integration = _get_changeable(request, slug)
     if request.method != "POST":
         return _render_page(request, integration, "deprecate")
+    typed = DeprecationForm.read(request)
     try:
-        ends_on = _parse_end(request.POST.get("ends_on", "").strip())
-        updated = lifecycle.deprecate(
-            integration, by=get_user(request), reason=request.POST.get("reason", ""), ends_on=ends_on
-        )
+        ends_on = _parse_end((typed["ends_on"] or "").strip())
+        updated = lifecycle.deprecate(integration, by=get_user(request), reason=typed["reason"], ends_on=ends_on)
     except Invalid as error:
         return _render_page(request, integration, "deprecate", error)
     messages.success(request, f"{updated.name} is deprecated.")
@@ -42,12 +51,12 @@ def retire(request: PageRequest, slug: str) -> HttpResponse:
     by = get_user(request)
     integration = subject.find(slug)
     if integration.retirement_requested_at is not None:
-        return _handle_retirement_request(request, integration)
+        return _render_page(request, integration, "retire")
     integration = _get_changeable(request, slug)
     if request.method != "POST":
         return _render_page(request, integration, "retire")
     try:
-        updated = lifecycle.retire(integration, by=by, reason=request.POST.get("reason", ""))
+        updated = lifecycle.retire(integration, by=by, reason=ReasonForm.read(request)["reason"])
     except Invalid as error:
         return _render_page(request, integration, "retire", error)
     if updated.state == Integration.State.RETIRED:
@@ -57,19 +66,34 @@ def retire(request: PageRequest, slug: str) -> HttpResponse:
     return redirect("integration", slug)
 
 
+@require_POST
+def agree_to_retire(request: PageRequest, slug: str) -> HttpResponse:
+    integration = subject.find(slug)
+    lifecycle.agree_to_retire(integration, by=get_user(request))
+    messages.success(request, f"{integration.name} is retired.")
+    return redirect("integration", slug)
+
+
+@require_POST
+def decline_retirement(request: PageRequest, slug: str) -> HttpResponse:
+    integration = subject.find(slug)
+    lifecycle.decline_retirement(integration, by=get_user(request))
+    messages.success(request, f"{integration.name} is not retired.")
+    return redirect("integration", slug)
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def confirm(request: PageRequest, slug: str) -> HttpResponse:
     """Ask whether the version in force is still correct."""
     integration = subject.find(slug)
     by = get_user(request)
+    typed = ConfirmationForm.read(request)
     problem = None
     if integration.in_force is None:
         return redirect("integration", slug)
     if request.method == "POST":
         try:
-            updated = review_dates.confirm(
-                integration, seen_version=request.POST.get("version", ""), remark=request.POST.get("remark", ""), by=by
-            )
+            updated = review_dates.confirm(integration, seen_version=typed["version"], remark=typed["remark"], by=by)
         except Invalid as error:
             problem = error.problems[0]
         else:
@@ -81,6 +105,7 @@ def confirm(request: PageRequest, slug: str) -> HttpResponse:
         "record": integration.in_force.record,
         "may_confirm": review_dates.may_confirm(by, integration),
         "may_edit": permissions.may_edit(by, integration),
+        "remark": typed["remark"],
         "problem": problem,
     }
     return render(request, "console/authoring/confirm.html", context, status=400 if problem else 200)
@@ -99,25 +124,13 @@ def _get_changeable(request: PageRequest, slug: str) -> Integration:
     return integration
 
 
-def _handle_retirement_request(request: PageRequest, integration: Integration) -> HttpResponse:
-    """Let an approver agree to or decline a request to retire the integration."""
-    by = get_user(request)
-    action = request.POST.get("act", "")
-    if action == "agree":
-        lifecycle.agree_to_retire(integration, by=by)
-        messages.success(request, f"{integration.name} is retired.")
-        return redirect("integration", integration.slug)
-    if action == "keep":
-        lifecycle.decline_retirement(integration, by=by)
-        messages.success(request, f"{integration.name} is not retired.")
-        return redirect("integration", integration.slug)
-    return _render_page(request, integration, "retire")
-
-
 def _render_page(
     request: PageRequest, integration: Integration, action: str, problem: Invalid | None = None
 ) -> HttpResponse:
     by = get_user(request)
+    typed = DeprecationForm.read(request)
+    if typed["ends_on"] is None:
+        typed["ends_on"] = str(integration.ends_on or "")
     is_about_end = problem is not None and problem.problems[0].path == "ends_on"
     context: dict[str, Any] = {
         "integration": integration,
@@ -127,8 +140,8 @@ def _render_page(
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,
         "needs_second": action == "retire" and lifecycle.needs_second_person(integration, by=get_user(request)),
-        "reason": request.POST.get("reason", ""),
-        "ends_on": request.POST.get("ends_on", str(integration.ends_on or "")),
+        "reason": typed["reason"],
+        "ends_on": typed["ends_on"],
         "end_problem": problem if is_about_end else None,
         "problem": None if is_about_end else problem,
     }

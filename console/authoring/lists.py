@@ -7,12 +7,28 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, FlagField, TextField, TextListField
 from console.forms.numbers import parse_number
 from console.lists.listings import LISTINGS, Listing, ListQuery
 from console.requests import PageRequest
 from registry.models import ListPreference, SavedView
 from registry.services.authoring import lists
 from registry.support.errors import Conflict, Invalid
+
+
+class ViewForm(ActionForm):
+    query = TextField()
+    name = TextField()
+    is_shared = FlagField()
+
+
+class DefaultViewForm(ActionForm):
+    view = TextField()
+
+
+class ColumnsForm(ActionForm):
+    query = TextField()
+    column = TextListField()
 
 
 def views(request: PageRequest, page: str) -> HttpResponse:
@@ -25,21 +41,25 @@ def views(request: PageRequest, page: str) -> HttpResponse:
 
 @require_POST
 def view(request: PageRequest, page: str, key: int) -> HttpResponse:
-    """Rename, share or delete a view."""
+    """Rename or share a view."""
     by = get_user(request)
     listing = _get_listing(page)
     saved_view = get_object_or_404(SavedView.objects.open_to(by, page), pk=key)
-    if request.POST.get("act") == "delete":
-        lists.delete(saved_view, by=by)
-        messages.success(request, f"View “{saved_view.name}” is deleted.")
-        return redirect("list-views", page)
+    typed = ViewForm.read(request)
     try:
-        changed = lists.change(
-            saved_view, name=request.POST.get("name", ""), is_shared="is_shared" in request.POST, by=by
-        )
+        changed = lists.change(saved_view, name=typed["name"], is_shared=typed["is_shared"], by=by)
     except Invalid as error:
         return _render_page(request, listing, {"problem": error.problems[0], "problem_at": saved_view.pk}, status=400)
     messages.success(request, f"View “{changed.name}” is {'shared with everyone' if changed.is_shared else 'yours'}.")
+    return redirect("list-views", page)
+
+
+@require_POST
+def delete_view(request: PageRequest, page: str, key: int) -> HttpResponse:
+    by = get_user(request)
+    saved_view = get_object_or_404(SavedView.objects.open_to(by, _get_listing(page).page), pk=key)
+    lists.delete(saved_view, by=by)
+    messages.success(request, f"View “{saved_view.name}” is deleted.")
     return redirect("list-views", page)
 
 
@@ -48,7 +68,7 @@ def set_default(request: PageRequest, page: str) -> HttpResponse:
     """Set the user's default view of a list. Without a view, the list starts unfiltered."""
     by = get_user(request)
     listing = _get_listing(page)
-    key = request.POST.get("view", "")
+    key = DefaultViewForm.read(request)["view"]
     saved_view = get_object_or_404(SavedView.objects.open_to(by, page), pk=parse_number(key) or 0) if key else None
     lists.make_default(page, saved_view, by=by)
     outcome = f"starts with “{saved_view.name}”" if saved_view else "has no default view"
@@ -59,20 +79,30 @@ def set_default(request: PageRequest, page: str) -> HttpResponse:
 @require_POST
 def set_columns(request: PageRequest, page: str) -> HttpResponse:
     """Show these columns and remember them."""
+    typed = ColumnsForm.read(request)
+    return _remember_columns(request, page, typed["query"], typed["column"])
+
+
+@require_POST
+def reset_columns(request: PageRequest, page: str) -> HttpResponse:
+    return _remember_columns(request, page, ColumnsForm.read(request)["query"], [])
+
+
+def _remember_columns(request: PageRequest, page: str, query: str, columns: list[str]) -> HttpResponse:
     by = get_user(request)
     listing = _get_listing(page)
-    list_query = ListQuery.parse(listing, QueryDict(request.POST.get("query", "")))
-    selected_columns = listing.pick_columns([] if "usual" in request.POST else request.POST.getlist("column"))
-    new_query = ListQuery(listing, list_query.filters, list_query.order, selected_columns, "")
+    list_query = ListQuery.parse(listing, QueryDict(query))
+    new_query = ListQuery(listing, list_query.filters, list_query.order, listing.pick_columns(columns), "")
     lists.choose_columns(page, new_query.column_names.split(",") if new_query.column_names else [], by=by)
     return redirect(_build_url(new_query))
 
 
 def _save(request: PageRequest, listing: Listing) -> HttpResponse:
     """Save the list's query from the form as a view."""
-    list_query = ListQuery.parse(listing, QueryDict(request.POST.get("query", "")))
-    name = request.POST.get("name", "")
-    is_shared = "is_shared" in request.POST
+    typed = ViewForm.read(request)
+    list_query = ListQuery.parse(listing, QueryDict(typed["query"]))
+    name = typed["name"]
+    is_shared = typed["is_shared"]
     try:
         saved = lists.save(
             page=listing.page, name=name, query=list_query.query, is_shared=is_shared, by=get_user(request)

@@ -8,7 +8,7 @@ from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.authoring.importing import imports
 from console.current_user import get_user
@@ -69,10 +69,9 @@ def new(request: PageRequest) -> HttpResponse:
     if request.method != "POST":
         copy = request.GET.get("copy", "")
         return _render_page(request, NewIntegrationForm(initial={"copy": copy, "start": "copy" if copy else "rest"}))
+    if imports.PasteForm.read(request)["text"].strip() or has_upload(request):
+        return bring_file(request)
     form = NewIntegrationForm(request.POST)
-    if "bring" in request.POST or request.POST.get("text", "").strip() or has_upload(request):
-        brought = imports.receive_upload(request)
-        return redirect("import-new", brought.upload.pk) if brought.upload else _render_page(request, form, brought)
     try:
         if form.is_valid():
             return _create(request, form.cleaned_data)
@@ -81,6 +80,15 @@ def new(request: PageRequest) -> HttpResponse:
         form.field_names |= {problem.path: "address" for problem in error.problems if "contracts" in problem.path}
         add_form_errors(form, error)
     return _render_page(request, form)
+
+
+@require_POST
+def bring_file(request: PageRequest) -> HttpResponse:
+    permissions.require_creator(get_user(request))
+    brought = imports.receive_upload(request)
+    if brought.upload:
+        return redirect("import-new", brought.upload.pk)
+    return _render_page(request, NewIntegrationForm(request.POST), brought)
 
 
 def _create(request: PageRequest, answers: FormData) -> HttpResponse:

@@ -1,26 +1,30 @@
 """The editor for the whole record as YAML."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import wraps
 from typing import Any
 
 from django.contrib import messages
 from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect, render
 from django.template.loader import render_to_string
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.authoring import presence, saving, yaml_marks
 from console.authoring.drafts import INCOMPLETE, load_draft, render_no_draft
 from console.authoring.presence import YAML
 from console.authoring.yaml_clashes import parse_chosen_sides, render_conflict_page
 from console.current_user import get_user
-from console.requests import PageRequest
+from console.error_pages import get_status
+from console.forms.action_forms import ActionForm, TextField
+from console.requests import PageRequest, View
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
 from registry.models import Integration, Revision
 from registry.services.authoring import revisions
-from registry.support.errors import Conflict, DomainError
+from registry.support.errors import DomainError
 
 SETTLED = "settled"
 """Marks the message after which the browser may discard its copy of what the user typed."""
@@ -49,25 +53,50 @@ class YamlState:
         return bool(self.request.htmx)
 
 
+class YamlForm(ActionForm):
+    base = TextField()
+    text = TextField()
+
+
+class ConflictForm(ActionForm):
+    clash = TextField()
+
+
+def _with_draft(action: Callable[[YamlState], HttpResponse]) -> View:
+    """Give an action the draft as text, or answer that there is no draft."""
+
+    @wraps(action)
+    def view(request: PageRequest, slug: str) -> HttpResponse:
+        integration, draft = load_draft(request, slug)
+        if draft is None:
+            return render_no_draft(request, integration)
+        base = saving.Base.from_draft(draft)
+        return action(YamlState(request, integration, draft, base, yaml_marks.dump(base.document)))
+
+    return view
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
-def edit_yaml(request: PageRequest, slug: str) -> HttpResponse:
-    """Edit the whole document as text. A POST request saves or checks it."""
-    integration, draft = load_draft(request, slug)
-    if draft is None:
-        return render_no_draft(request, integration)
-    base = saving.Base.from_draft(draft)
-    source = YamlState(request, integration, draft, base, yaml_marks.dump(base.document))
-    if request.method != "POST":
+@_with_draft
+def edit_yaml(source: YamlState) -> HttpResponse:
+    """Edit the whole document as text."""
+    if source.request.method != "POST":
         return _render_page(source)
-    if "clash" in request.POST:
-        return _resolve_conflict(source)
-    posted_base = saving.Base.from_form_value(request.POST.get("base", "")) or base
-    source = replace(source, base=posted_base, text=request.POST.get("text", ""))
-    return _check(source) if "check" in request.POST else _save(source)
+    return _save(_read_typed(source))
 
 
-def _check(source: YamlState) -> HttpResponse:
-    return _respond(source, "checked") if source.is_for_script else _render_page(source)
+@require_POST
+@_with_draft
+def check(source: YamlState) -> HttpResponse:
+    source = _read_typed(source)
+    if source.is_for_script:
+        return _respond(source, "checked")
+    return _render_page(source)
+
+
+def _read_typed(source: YamlState) -> YamlState:
+    typed = YamlForm.read(source.request)
+    return replace(source, base=saving.Base.from_form_value(typed["base"]) or source.base, text=typed["text"])
 
 
 def _save(source: YamlState) -> HttpResponse:
@@ -84,8 +113,7 @@ def _save(source: YamlState) -> HttpResponse:
     except saving.DraftBusy as busy:
         return _refuse(source, "busy", f"{busy.message} {busy.fix}", 409)
     except DomainError as error:
-        status = 409 if isinstance(error, Conflict) else 403
-        return _refuse(source, "refused", f"{error.message} {error.fix}", status)
+        return _refuse(source, "refused", f"{error.message} {error.fix}", get_status(error))
     return _respond_saved(source, work, saved)
 
 
@@ -124,10 +152,12 @@ def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> 
     )
 
 
-def _resolve_conflict(source: YamlState) -> HttpResponse:
+@require_POST
+@_with_draft
+def resolve_conflict(source: YamlState) -> HttpResponse:
     request = source.request
     integration = source.integration
-    conflict = saving.unseal_conflict(source.draft, request.POST["clash"], by=get_user(request))
+    conflict = saving.unseal_conflict(source.draft, ConflictForm.read(request)["clash"], by=get_user(request))
     if conflict is None:
         return _render_page(replace(source, notice=INCOMPLETE), status=400)
     sides = parse_chosen_sides(request, conflict)

@@ -3,6 +3,7 @@
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
+from django.views.decorators.http import require_POST
 
 from console.catalog.forms import CustomFieldForm
 from console.current_user import get_user
@@ -18,10 +19,6 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     by = get_user(request)
     permissions.require_catalog_editor(by)
     field = get_object_or_404(CustomField, pk=key) if key else None
-    if field and "delete" in request.POST:
-        custom_fields.delete(field, by=by)
-        messages.success(request, f"{field.name} is deleted.")
-        return redirect("organisation")
 
     def build_form(posted: QueryDict | None) -> CustomFieldForm:
         form = CustomFieldForm(posted, initial=CustomFieldForm.build_initial(field) if field else None)
@@ -42,3 +39,13 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         return {"custom_field": field, "former_choices": list(former_choices.items())}
 
     return form_pages.handle(request, "console/catalog/custom_field.html", build_form, submit, build_context)
+
+
+@require_POST
+def delete(request: PageRequest, key: int) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_catalog_editor(by)
+    field = get_object_or_404(CustomField, pk=key)
+    custom_fields.delete(field, by=by)
+    messages.success(request, f"{field.name} is deleted.")
+    return redirect("organisation")

@@ -1,7 +1,7 @@
 """Actions on all matching messages, after a page that shows the effect and the number of messages."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, fields
+from dataclasses import dataclass
 from http import HTTPStatus
 
 from django.contrib import messages
@@ -16,6 +16,7 @@ from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import get_readable_source
 from console.dead_letters.statuses import STATUSES
 from console.error_pages import get_status
+from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
@@ -41,6 +42,13 @@ ACTION_TEXTS: Mapping[str, ActionTexts] = {
     "take": ActionTexts("Assign", "assigned to you", "They are assigned to you.", after="to me"),
     "discard": ActionTexts("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),
 }
+
+
+class ConfirmationForm(ActionForm):
+    count = NumberField(default=0)
+    newest = NumberField(default=0)
+    last = NumberField(default=0)
+    why = TextField()
 
 
 @never_cache
@@ -86,7 +94,7 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
         "needs_reason": bulk_actions.BULK_ACTIONS[action].needs_reason,
         "most": MAX_AT_ONCE,
         "refused": refusal,
-        "reason": request.POST.get("why", request.GET.get("why", "")),
+        "reason": ConfirmationForm.read(request)["why"] or request.GET.get("why", ""),
     }
     status = get_status(refusal) if refusal else HTTPStatus.OK
     return render(request, "console/dead_letters/all.html", context, status=status)
@@ -96,9 +104,9 @@ def _apply(request: PageRequest, plan: BulkPreview, filters: LetterFilters, by: 
     """Apply the action and report the number of messages. If some are left, return to the same page. Raises
     DomainError.
     """
-    posted = request.POST
-    seen = Confirmation(**{field.name: parse_number(posted.get(field.name, "")) or 0 for field in fields(Confirmation)})
-    outcome = bulk_actions.apply(plan, seen, reason=posted.get("why", ""), by=by)
+    typed = ConfirmationForm.read(request)
+    seen = Confirmation(typed["count"], typed["newest"], typed["last"])
+    outcome = bulk_actions.apply(plan, seen, reason=typed["why"], by=by)
     subject = "message is" if outcome.done == 1 else "messages are"
     messages.success(request, f"{outcome.done:,} {subject} {ACTION_TEXTS[plan.act].done}.")
     if outcome.error:

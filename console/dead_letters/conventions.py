@@ -1,18 +1,20 @@
 """Where a team's own code describes a failure, with a preview on stored messages."""
 
 from copy import copy
+from http import HTTPStatus
 
 from django import forms
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
 from console.dead_letters.retry_dialog import get_dialog_url
-from console.forms.common import add_form_errors
-from console.forms.numbers import parse_number
+from console.error_pages import get_status
+from console.forms.action_forms import ActionForm, NumberField
+from console.forms.common import add_form_errors, get_form_status
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import sources
@@ -55,43 +57,83 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
         return list(self.instance.removed_headers)
 
 
+class PreviewForm(ActionForm):
+    preview = NumberField(default=0)
+    """The position of the message that is shown."""
+
+
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, source: int) -> HttpResponse:
-    by = get_user(request)
+    letter_source, form = _load_form(request, source)
+    if request.method != "POST" and "suggest" in request.GET:
+        return _render_suggestions(request, letter_source, form)
+    if not form.is_valid():
+        return _render_page(request, letter_source, form, status=get_form_status(form))
+    try:
+        sources.change_conventions(letter_source, **form.cleaned_data, by=get_user(request))
+    except NotAllowed as error:
+        add_form_errors(form, error)
+        return _render_page(request, letter_source, form, status=get_status(error))
+    except (Invalid, Conflict) as error:
+        add_form_errors(form, error)
+        return _render_page(request, letter_source, form, status=get_form_status(form))
+    messages.success(request, "Saved. Stored messages are read again within seconds.")
+    return redirect(get_dialog_url(request) or request.path)
+
+
+@never_cache
+@require_POST
+def show_preview(request: PageRequest, source: int) -> HttpResponse:
+    letter_source, form = _load_form(request, source)
+    # htmx only shows the preview of a successful response, and nothing was submitted yet.
+    status = get_form_status(form)
+    if request.htmx:
+        status = HTTPStatus.OK
+    return _render_page(request, letter_source, form, status=status)
+
+
+@never_cache
+@require_POST
+def suggest(request: PageRequest, source: int) -> HttpResponse:
+    return _render_suggestions(request, *_load_form(request, source))
+
+
+def _load_form(request: PageRequest, source: int) -> tuple[DeadLetterSource, ConventionsForm]:
     letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
-    permissions.require_source_keeper(by, letter_source.owner)
+    permissions.require_source_keeper(get_user(request), letter_source.owner)
     initial = {"removed_headers": ", ".join(letter_source.removed_headers)}
-    form = ConventionsForm(request.POST or None, instance=copy(letter_source), initial=initial)
-    may_read = permissions.may_read_messages(by, source)
-    wants_suggestions = may_read and "suggest" in (request.POST or request.GET)
-    if wants_suggestions:
+    return letter_source, ConventionsForm(request.POST or None, instance=copy(letter_source), initial=initial)
+
+
+def _render_suggestions(request: PageRequest, letter_source: DeadLetterSource, form: ConventionsForm) -> HttpResponse:
+    may_read = permissions.may_read_messages(get_user(request), letter_source.pk)
+    if may_read:
         form = _fill_in_suggestions(form, letter_source)
-    error_status = 400
-    if form.is_valid() and "preview" not in request.POST and not wants_suggestions:
-        try:
-            sources.change_conventions(letter_source, **form.cleaned_data, by=by)
-        except (Invalid, Conflict) as error:
-            add_form_errors(form, error)
-        except NotAllowed as error:
-            add_form_errors(form, error)
-            error_status = 403
-        else:
-            messages.success(request, "Saved. Stored messages are read again within seconds.")
-            return redirect(get_dialog_url(request) or request.path)
-    preview = contents.preview(form.instance, parse_number(request.POST.get("preview", "")) or 0) if may_read else None
+    return _render_page(request, letter_source, form, status=get_form_status(form), is_suggested=may_read)
+
+
+def _render_page(
+    request: PageRequest,
+    letter_source: DeadLetterSource,
+    form: ConventionsForm,
+    *,
+    status: int,
+    is_suggested: bool = False,
+) -> HttpResponse:
+    may_read = permissions.may_read_messages(get_user(request), letter_source.pk)
+    preview = contents.preview(form.instance, PreviewForm.read(request)["preview"]) if may_read else None
     context = {
         "source": letter_source,
         "form": form,
         "may_read": may_read,
         "preview": preview,
-        "is_suggested": wants_suggestions,
+        "is_suggested": is_suggested,
     }
     if preview:
         context["suggestions"] = {
             form[name].label: path for name, path in preview.suggestions.items() if path is not True
         }
-    status = error_status if form.errors and not request.htmx else 200
     return render(request, "console/dead_letters/sources/conventions.html", context, status=status)
 
 

@@ -4,18 +4,19 @@ from typing import Any
 
 from django import forms
 from django.contrib import messages
-from django.http import HttpResponse, QueryDict
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.dead_letters.retry_dialog import get_dialog_url
+from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.common import add_form_errors, get_form_status
-from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
@@ -49,24 +50,31 @@ class DestinationForm(forms.Form):
             self.fields["topic_kind"] = kind_field
 
 
+class RemovalForm(ActionForm):
+    remove = NumberField(default=0)
+
+
+class AliasRemovalForm(ActionForm):
+    remove_alias = TextField()
+
+
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def source_destinations(request: PageRequest, source: int) -> HttpResponse:
+    """List the destinations, and add one."""
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
-    is_adding = request.method == "POST" and not {"remove", "remove_alias"} & request.POST.keys()
     dialog_url = get_dialog_url(request)
-    form = DestinationForm(request.POST if is_adding else None, broker=letter_source.broker, initial=request.GET.dict())
-    if request.method == "POST":
-        message = _add(letter_source, form, by) if is_adding else _remove(letter_source, request.POST, by)
-        if message:
-            messages.success(request, message)
-            if is_adding and dialog_url:
-                answer = {f"to:{request.GET.get('question', '')}": form.cleaned_data["topic"]}
-                return redirect(f"{dialog_url}&{urlencode(answer)}")
-            if is_adding:
-                _warn_if_missing(request, letter_source, form.cleaned_data["topic"])
-            return redirect(request.path if is_adding else request.get_full_path())
+    form = DestinationForm(
+        request.POST if request.method == "POST" else None, broker=letter_source.broker, initial=request.GET.dict()
+    )
+    if form.is_bound and (topic := _try_add(letter_source, form, by)):
+        messages.success(request, f"{topic} is a destination now.")
+        if dialog_url:
+            answer = {f"to:{request.GET.get('question', '')}": form.cleaned_data["topic"]}
+            return redirect(f"{dialog_url}&{urlencode(answer)}")
+        _warn_if_missing(request, letter_source, form.cleaned_data["topic"])
+        return redirect(request.path)
     context = {
         "source": letter_source,
         "destinations": letter_source.destinations.select_related("proposed_by", "confirmed_by"),
@@ -78,31 +86,39 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
     return render(request, "console/dead_letters/sources/destinations.html", context, status=status)
 
 
-def _add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str:
+@require_POST
+def remove(request: PageRequest, source: int) -> HttpResponse:
+    letter_source = get_object_or_404(select_sources(), pk=source)
+    destination = letter_source.destinations.filter(pk=RemovalForm.read(request)["remove"]).first()
+    if destination is None:
+        raise Conflict("This destination was removed.", "Reload the page.")
+    destinations.remove(destination, by=get_user(request))
+    messages.success(request, f"{destination.topic} is removed.")
+    return redirect(reverse("source-destinations", args=[source], query=request.GET))
+
+
+@require_POST
+def remove_alias(request: PageRequest, source: int) -> HttpResponse:
+    letter_source = get_object_or_404(select_sources(), pk=source)
+    destinations.remove_alias(letter_source, AliasRemovalForm.read(request)["remove_alias"], by=get_user(request))
+    messages.success(request, "The destination is removed.")
+    return redirect(reverse("source-destinations", args=[source], query=request.GET))
+
+
+def _try_add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str | None:
+    """Return the added topic. If it is refused, add the problems to the fields and return None."""
     permissions.require_source_keeper(by, source.owner)
     if not form.is_valid():
-        return ""
+        return None
     fields = form.cleaned_data
     fields["topic_kind"] = fields.get("topic_kind") or places.fetch_queue_kinds(source.broker).get(fields["topic"], "")
     try:
-        destination = destinations.add(source, **fields, by=by)
+        return destinations.add(source, **fields, by=by).topic
     except Invalid as error:
         add_form_errors(form, error)
-        return ""
-    return f"{destination.topic} is a destination now."
+        return None
 
 
 def _warn_if_missing(request: PageRequest, source: DeadLetterSource, topic: str) -> None:
     if readers.find_audience(load_route(source, topic), source.letters.none(), asks_broker=True).is_missing:
         messages.warning(request, f"The broker doesn't have {topic}. Create it there, or remove this destination.")
-
-
-def _remove(source: DeadLetterSource, posted: QueryDict, by: Person) -> str:
-    if alias := posted.get("remove_alias"):
-        destinations.remove_alias(source, alias, by=by)
-        return "The destination is removed."
-    destination = source.destinations.filter(pk=parse_number(posted.get("remove", "")) or 0).first()
-    if destination is None:
-        raise Conflict("This destination was removed.", "Reload the page.")
-    destinations.remove(destination, by=by)
-    return f"{destination.topic} is removed."

@@ -14,6 +14,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
+from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors, get_form_status
 from console.lists.listings import clean_param
 from console.requests import PageRequest
@@ -27,7 +28,6 @@ from registry.models import Broker, DeadLetterSource, Person, Team
 from registry.support.errors import Conflict, Invalid
 
 MAX_LISTED = 50
-TAKE_OVER = "take_over"
 
 
 class QueueForm(forms.Form):
@@ -73,10 +73,24 @@ class QueueForm(forms.Form):
         return {"place": name, "place_kind": kind or typed_kind, "masked": self.cleaned_data["masked"].splitlines()}
 
 
+class OriginsForm(ActionForm):
+    origin = TextListField()
+
+
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def pick_queue(request: PageRequest, key: int) -> HttpResponse:
     """List the broker's queues, likely dead-letter queues first, and add the chosen one as a team's source."""
+    return _handle_queue(request, key, takes_over=False)
+
+
+@never_cache
+@require_POST
+def pick_and_take_over(request: PageRequest, key: int) -> HttpResponse:
+    return _handle_queue(request, key, takes_over=True)
+
+
+def _handle_queue(request: PageRequest, key: int, *, takes_over: bool) -> HttpResponse:
     by = get_user(request)
     permissions.require_source_adder(by)
     broker = get_object_or_404(Broker.objects.select_related("environment"), pk=key)
@@ -88,7 +102,7 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
         except (Invalid, Conflict) as error:
             add_form_errors(form, error)
         else:
-            return _show_messages(source, by, takes_over=request.POST.get("act") == TAKE_OVER)
+            return _show_messages(source, by, takes_over=takes_over)
     may_take_over = permissions.may_manage_catalog(by) or by.memberships.filter(is_lead=True).exists()
     context |= {
         "broker": broker,
@@ -110,8 +124,6 @@ def look(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
     permissions.require_looker(by, letter_source.owner)
-    if request.POST.get("act") == TAKE_OVER:
-        return _show_messages(letter_source, by, takes_over=True)
     may_keep = permissions.may_manage_sources(by, letter_source.owner)
     context: dict[str, Any] = {
         "source": letter_source,
@@ -135,10 +147,18 @@ def look(request: PageRequest, source: int) -> HttpResponse:
 
 
 @require_POST
+def take_over(request: PageRequest, source: int) -> HttpResponse:
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
+    permissions.require_looker(by, letter_source.owner)
+    return _show_messages(letter_source, by, takes_over=True)
+
+
+@require_POST
 def start_design(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
-    integration = design_drafts.start_design(letter_source, origins=request.POST.getlist("origin"), by=by)
+    integration = design_drafts.start_design(letter_source, origins=OriginsForm.read(request)["origin"], by=by)
     messages.success(
         request,
         f"The draft has the topics and events seen in {letter_source.place}. Once it is approved, add the source under"

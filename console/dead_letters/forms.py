@@ -33,13 +33,9 @@ def build_kind_field(broker: Broker, kinds: tuple[str, ...]) -> forms.Field | No
     return None
 
 
-def read_line(posted: QueryDict, name: str) -> str:
-    return " ".join(posted.get(name, "").split())
-
-
-def read_rate(posted: QueryDict) -> int | None:
+def parse_rate(typed_rate: str) -> int | None:
     """Return None if no rate was typed, and 0 if it is no number. It may have separators of thousands."""
-    text = re.sub(r"(?<=\d)[ ,.'](?=\d{3}$)", "", read_line(posted, "rate_per_minute"))
+    text = re.sub(r"(?<=\d)[ ,.'](?=\d{3}$)", "", typed_rate)
     if not text:
         return None
     return parse_number(text) or 0

@@ -9,10 +9,10 @@ from django.shortcuts import get_object_or_404, redirect
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
-from console.forms.numbers import parse_number
+from console.forms.action_forms import ActionForm, NumberField
 from console.requests import PageRequest
 from registry.dead_letters import causes
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource
+from registry.models import DeadLetter, DeadLetterSource
 from registry.models.dead_letters.letters import UNDECIDED
 
 GROUPINGS = {"error_class": "Error class", "event_type": "Event type", "origin": "Origin", "consumer": "Consumer"}
@@ -34,6 +34,14 @@ class Breakdown:
         return GROUPINGS[self.column]
 
 
+class CauseForm(ActionForm):
+    group = NumberField()
+
+
+class MergeForm(CauseForm):
+    into = NumberField()
+
+
 def load_breakdown(source: DeadLetterSource, column: str) -> Breakdown:
     """Count the newest messages of each undecided state, which an index provides in order."""
     values = DeadLetter.objects.filter(source=source).order_by("-died_at", "-pk").values_list(column, flat=True)
@@ -46,22 +54,26 @@ def load_breakdown(source: DeadLetterSource, column: str) -> Breakdown:
 
 
 @require_POST
-def change_causes(request: PageRequest, source: int) -> HttpResponse:
-    """Merge two causes, separate merged ones, or regroup all messages."""
-    by = get_user(request)
-    letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
+def merge(request: PageRequest, source: int) -> HttpResponse:
+    groups, typed = _get_source(source).groups, MergeForm.read(request)
+    target = get_object_or_404(groups, pk=typed["into"])
+    causes.merge(get_object_or_404(groups, pk=typed["group"]), target, by=get_user(request))
+    messages.success(request, "Merged. New messages of either cause appear here.")
+    return redirect("cause", source, target.pk)
 
-    def get_group(field: str) -> DeadLetterGroup:
-        return get_object_or_404(letter_source.groups, pk=parse_number(request.POST.get(field, "")))
 
-    match request.POST.get("act"):
-        case "merge":
-            target = get_group("into")
-            causes.merge(get_group("group"), target, by=by)
-            messages.success(request, "Merged. New messages of either cause appear here.")
-            return redirect("cause", source, target.pk)
-        case "separate":
-            causes.separate(get_group("group"), by=by)
-        case _:
-            causes.regroup(letter_source, by=by)
+@require_POST
+def separate(request: PageRequest, source: int) -> HttpResponse:
+    group = get_object_or_404(_get_source(source).groups, pk=CauseForm.read(request)["group"])
+    causes.separate(group, by=get_user(request))
     return redirect("source", source)
+
+
+@require_POST
+def regroup(request: PageRequest, source: int) -> HttpResponse:
+    causes.regroup(_get_source(source), by=get_user(request))
+    return redirect("source", source)
+
+
+def _get_source(key: int) -> DeadLetterSource:
+    return get_object_or_404(DeadLetterSource.objects.with_related(), pk=key)

@@ -8,17 +8,18 @@ from typing import Any
 
 from django.contrib import messages
 from django.db.models import Q
-from django.http import HttpResponse, QueryDict
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
-from django.urls import reverse
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_safe
 
 from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
-from console.dead_letters.letters import ACTIONS, find_clauses
-from console.error_pages import get_status, list_problems, render_error
+from console.dead_letters.letters import find_clauses
+from console.error_pages import get_status, list_problems
+from console.forms.action_forms import ActionForm, NumberField, TextField, TextListField
+from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from console.text import visible_text
@@ -69,33 +70,40 @@ class FormRow:
 BLANK = FormRow("", "", is_new=True)
 
 
+class EditForm(ActionForm):
+    body = TextField(default=None)
+    name = TextListField()
+    value = TextListField()
+    leave = TextListField()
+    """The positions of the headers that are removed."""
+    reason = TextField()
+    is_new_event = TextField()
+    base = NumberField()
+    seen = NumberField()
+
+
 @never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def letter(request: PageRequest, letter: int) -> HttpResponse:
     """Show one message without its hidden values, and the available actions."""
-    by = get_user(request)
-    dead_letter = get_object_or_404(
-        permissions.select_readable_letters(by).select_related(
-            "source__integration__in_force", "source__broker__environment", "assignee"
-        ),
-        pk=letter,
-    )
-    revealed = ""
-    refusal = None
-    posted = request.POST
-    reason = request.POST.get("why", "")
-    if request.method == "POST":
-        try:
-            match posted.get("act"):
-                case "reveal":
-                    revealed = contents.reveal(dead_letter, posted.get("path", ""), reason=reason, by=by)
-                case "download":
-                    return _build_download(dead_letter, contents.download(dead_letter, reason=reason, by=by))
-                case _:
-                    return _apply_action(request, dead_letter, by)
-        except DomainError as error:
-            refusal = error
-    context = _build_context(dead_letter, by) | {"posted": posted, "act": posted.get("act"), "problems": []}
+    return render_page(request, get_readable_letter(letter, get_user(request)))
+
+
+def get_readable_letter(key: int, by: Person) -> DeadLetter:
+    related = ("source__integration__in_force", "source__broker__environment", "assignee")
+    return get_object_or_404(permissions.select_readable_letters(by).select_related(*related), pk=key)
+
+
+def render_page(
+    request: PageRequest,
+    dead_letter: DeadLetter,
+    *,
+    action: str = "",
+    typed: FormData | None = None,
+    revealed: str = "",
+    refusal: DomainError | None = None,
+) -> HttpResponse:
+    context = _build_context(dead_letter, get_user(request)) | {"posted": typed or {}, "act": action, "problems": []}
     context |= {"revealed": revealed[:MAX_SHOWN_LENGTH], "revealed_size": len(revealed)}
     if refusal:
         context |= {"problems": list_problems(refusal), "refused_at": _locate_error(context)}
@@ -123,17 +131,16 @@ def edit(request: PageRequest, letter: int) -> HttpResponse:
 
 def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
     """Save the edit. If it is refused, show the form again with the typed values and the problems."""
-    posted = request.POST
-    headers = _parse_headers(request.POST)
-    body = request.POST.get("body")
-    base, seen = (parse_number(posted.get(name, "")) or edits.ORIGINAL for name in ("base", "seen"))
+    typed = EditForm.read(request)
+    headers, body = _parse_headers(typed), typed["body"]
+    base, seen = typed["base"] or edits.ORIGINAL, typed["seen"] or edits.ORIGINAL
     try:
         edits.edit(
             dead_letter,
             body=body,
             headers=headers,
-            reason=posted.get("reason", ""),
-            is_new_event=bool(posted.get("is_new_event")),
+            reason=typed["reason"],
+            is_new_event=bool(typed["is_new_event"]),
             base=base,
             seen=seen,
             by=by,
@@ -142,11 +149,11 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
         theirs = edits.start(dead_letter, base=conflict.newest.pk, by=by)
         rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
         start = edits.start(dead_letter, base=base, by=by)
-        context = _build_form_context(dead_letter, start, seen=conflict.newest.pk, posted=posted)
+        context = _build_form_context(dead_letter, start, seen=conflict.newest.pk, typed=typed)
         context |= {"clash": conflict, "theirs": theirs, "rows": rows, "problems": []}
         return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
     except DomainError as error:
-        context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, posted=posted)
+        context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, typed=typed)
         return render(request, EDIT_TEMPLATE, context | {"problems": list_problems(error)}, status=get_status(error))
     messages.success(request, "Saved. A retry sends the edited message.")
     return redirect("letter", dead_letter.pk)
@@ -159,41 +166,16 @@ def raw(request: PageRequest, letter: int) -> HttpResponse:
     dead_letter = get_object_or_404(
         permissions.select_readable_letters(by).select_related("source__integration"), pk=letter
     )
-    return _build_download(dead_letter, contents.download_unmasked(dead_letter, by=by))
+    return build_download(dead_letter, contents.download_unmasked(dead_letter, by=by))
 
 
-def _build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
+def build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
     """Return bytes as a download that browsers never display as a page."""
     headers = {
         "Content-Disposition": f'attachment; filename="letter-{dead_letter.pk}.bin"',
         "X-Content-Type-Options": "nosniff",
     }
     return HttpResponse(body, content_type="application/octet-stream", headers=headers)
-
-
-def _apply_action(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
-    """Apply the requested action to one message. Raises DomainError."""
-    posted = request.POST
-    action = request.POST.get("act", "")
-    reason = posted.get("why", "")
-    if action == "note":
-        actions.add_note(dead_letter, text=posted.get("text", ""), by=by)
-        messages.success(request, "Note added.")
-    elif action in ("arrived", "lost"):
-        settled = actions.settle_uncertain(dead_letter, arrived=action == "arrived", reason=reason, by=by)
-        messages.success(request, f"It {actions.SETTLED_LABELS[settled.state]}.")
-    elif action == "retry":
-        actions.reopen(dead_letter.source, [dead_letter.pk], reason=reason or "To retry it.", by=by)
-        return redirect(reverse("redrive-new", args=[dead_letter.source_id], query={"letters": dead_letter.pk}))
-    elif action in ACTIONS:
-        new_state, apply = ACTIONS[action]
-        changed = apply(dead_letter.source, [dead_letter.pk], reason, by)
-        messages.success(
-            request, f"The message is {new_state}." if changed else "Someone changed it in the meantime. Check again."
-        )
-    else:
-        return render_error(request, HTTPStatus.BAD_REQUEST)
-    return redirect("letter", dead_letter.pk)
 
 
 def _locate_error(context: dict[str, Any]) -> str:
@@ -272,19 +254,20 @@ def _list_edits(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> li
 
 
 def _build_form_context(
-    dead_letter: DeadLetter, start: EditStart, *, seen: int, posted: QueryDict | None = None
+    dead_letter: DeadLetter, start: EditStart, *, seen: int, typed: FormData | None = None
 ) -> dict[str, Any]:
     """Return the form's context: the starting values of an edit, or the typed values."""
     fields = [FormRow(header.name, header.value, header.fixed_because, header.is_locked) for header in start.headers]
     body = normalize_like_browser(start.payload.body)
-    if posted is not None:
+    if typed is not None:
         fields_by_index = dict(enumerate(fields))
-        left_out = posted.getlist("leave")
+        left_out = typed["leave"]
         fields = [
             replace(fields_by_index.get(index, BLANK), name=name, value=value, is_left_out=str(index) in left_out)
-            for index, (name, value) in enumerate(_parse_rows(posted))
+            for index, (name, value) in enumerate(_parse_rows(typed))
         ]
-        body = normalize_like_browser(posted.get("body", body))
+        if typed["body"] is not None:
+            body = normalize_like_browser(typed["body"])
     blank = [BLANK] * max(0, BLANK_ROWS - sum(field.is_new for field in fields))
     return {
         "letter": dead_letter,
@@ -293,15 +276,15 @@ def _build_form_context(
         "seen": seen,
         "body": body,
         "headers": [*fields, *blank],
-        "posted": posted or {},
+        "posted": typed or {},
     }
 
 
-def _parse_rows(posted: QueryDict) -> list[tuple[str, str]]:
-    return list(zip(posted.getlist("name"), posted.getlist("value"), strict=False))
+def _parse_rows(typed: FormData) -> list[tuple[str, str]]:
+    return list(zip(typed["name"], typed["value"], strict=False))
 
 
-def _parse_headers(posted: QueryDict) -> list[tuple[str, str]]:
+def _parse_headers(typed: FormData) -> list[tuple[str, str]]:
     """Return the typed headers without removed and empty ones."""
-    left_out = posted.getlist("leave")
-    return [row for index, row in enumerate(_parse_rows(posted)) if any(row) and str(index) not in left_out]
+    left_out = typed["leave"]
+    return [row for index, row in enumerate(_parse_rows(typed)) if any(row) and str(index) not in left_out]

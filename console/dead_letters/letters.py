@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
+from functools import wraps
 from http import HTTPStatus
 from typing import Any
 
@@ -15,17 +16,18 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_POST, require_safe
 from django_htmx.http import HttpResponseClientRefresh
 
 from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters import grouping, letter_filters, letters_export, statuses
 from console.dead_letters.letter_filters import LetterFilters
-from console.error_pages import get_status, list_problems, render_error
+from console.error_pages import get_status, list_problems
+from console.forms.action_forms import ActionForm, NumberListField, TextField
 from console.forms.numbers import parse_number
 from console.lists.listings import read_cursor
-from console.requests import PageRequest
+from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.dead_letters import actions, edits, trends
 from registry.dead_letters.collection import first_look, reading_modes
@@ -79,6 +81,11 @@ class Listing:
     search: LetterSearch | None = None
     unindexed_count: int = 0
     problems: list[Problem] = field(default_factory=list)
+
+
+class SelectionForm(ActionForm):
+    letter = NumberListField()
+    why = TextField()
 
 
 def dead_letters(request: PageRequest) -> HttpResponse:
@@ -144,19 +151,65 @@ def source(request: PageRequest, source: int) -> HttpResponse:
 
 
 @never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def letter_list(request: PageRequest, source: int) -> HttpResponse:
     """List the matching messages of a source, with the actions for selected ones."""
-    by = get_user(request)
-    letter_source = get_readable_source(source, by)
-    refusal: DomainError | None = None
-    if request.method == "POST":
+    return _render_list(request, get_readable_source(source, get_user(request)))
+
+
+def _selection_action(action: Callable[[PageRequest, DeadLetterSource, list[int], str], HttpResponse]) -> View:
+    """Give an action the keys of the selected messages and the reason, and show its refusal above the list."""
+
+    @never_cache
+    @require_POST
+    @wraps(action)
+    def view(request: PageRequest, source: int) -> HttpResponse:
+        letter_source = get_readable_source(source, get_user(request))
+        typed = SelectionForm.read(request)
+        if not typed["letter"]:
+            refusal = DomainError("No messages selected.", "Select messages, then choose an action.")
+            return _render_list(request, letter_source, refusal)
         try:
-            return _apply_action(request, letter_source, by, return_url=request.get_full_path())
+            return action(request, letter_source, typed["letter"], typed["why"])
         except NotAllowed:
             raise
         except DomainError as error:
-            refusal = error
+            return _render_list(request, letter_source, error)
+
+    return view
+
+
+@_selection_action
+def retry_selected(request: PageRequest, letter_source: DeadLetterSource, keys: list[int], reason: str) -> HttpResponse:
+    return redirect(reverse("redrive-new", args=[letter_source.pk], query={"letters": ",".join(map(str, keys))}))
+
+
+@_selection_action
+def discard_selected(
+    request: PageRequest, letter_source: DeadLetterSource, keys: list[int], reason: str
+) -> HttpResponse:
+    """Discarding cannot be undone, so another page first shows its effect and the number of messages."""
+    query = {"act": "discard", "letters": ",".join(map(str, keys)), "why": reason}
+    return redirect(reverse("letters-all", args=[letter_source.pk], query=query))
+
+
+def build_change_view(name: str) -> View:
+    """Return the view that applies one of `ACTIONS` to the selected messages."""
+    new_state, apply = ACTIONS[name]
+
+    @_selection_action
+    def change(request: PageRequest, letter_source: DeadLetterSource, keys: list[int], reason: str) -> HttpResponse:
+        changed_count = apply(letter_source, keys, reason, get_user(request))
+        messages.success(request, f"{changed_count:,} of {len(keys):,} {new_state}.")
+        return redirect(request.get_full_path())
+
+    return change
+
+
+def _render_list(
+    request: PageRequest, letter_source: DeadLetterSource, refusal: DomainError | None = None
+) -> HttpResponse:
+    by, typed = get_user(request), SelectionForm.read(request)
     filters = LetterFilters.from_query(request.GET, letter_source)
     cursor = read_cursor(request.GET)
     listing = _load_listing(letter_source, filters, by, cursor)
@@ -180,22 +233,36 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
         "may_redrive_all": may_redrive and letter_source.reads and filters.state in ("", State.OPEN),
         "fixed": {edit.letter_id: edit for edit in edits.select_newest([row.pk for row in listing.page.rows])},
         "refused": list_problems(refusal) if refusal else [],
-        "marked": _parse_selected_keys(request),
-        "reason": request.POST.get("why", ""),
+        "marked": typed["letter"],
+        "reason": typed["why"],
     }
     return render(request, LIST_TEMPLATE, context, status=get_status(refusal) if refusal else HTTPStatus.OK)
 
 
 @never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def search(request: PageRequest, source: int) -> HttpResponse:
-    """Report the progress of a search to the list, or stop or continue the search."""
+    """Report the progress of a search to the list."""
+    return _handle_search(request, source)
+
+
+@require_POST
+def stop_search(request: PageRequest, source: int) -> HttpResponse:
+    return _handle_search(request, source, is_running=False)
+
+
+@require_POST
+def continue_search(request: PageRequest, source: int) -> HttpResponse:
+    return _handle_search(request, source, is_running=True)
+
+
+def _handle_search(request: PageRequest, source: int, *, is_running: bool | None = None) -> HttpResponse:
     by = get_user(request)
     letter_source = get_readable_source(source, by)
     filters = LetterFilters.from_query(request.GET, letter_source)
     letter_search = filters.build_selector(letter_source, by).find_search(letter_source)
-    if letter_search and request.method == "POST":
-        content_search.set_running(letter_search, request.POST.get("act") == "continue", by=by)
+    if letter_search and is_running is not None:
+        content_search.set_running(letter_search, is_running, by=by)
     if not request.htmx:
         return redirect(f"{reverse('letters', args=[source])}?{filters.query}")
     if letter_search is None or letter_search.state != LetterSearch.State.RUNNING:
@@ -265,32 +332,3 @@ def _load_listing(letter_source: DeadLetterSource, filters: LetterFilters, by: P
             raise
         return Listing(Page([]), problems=error.problems)
     return Listing(page, letter_search, selector.count_unindexed(letter_source))
-
-
-def _parse_selected_keys(request: PageRequest) -> list[int]:
-    return [key for text in request.POST.getlist("letter") if (key := parse_number(text))]
-
-
-def _apply_action(
-    request: PageRequest, letter_source: DeadLetterSource, by: Person, *, return_url: str
-) -> HttpResponse:
-    """Apply the requested action to the selected messages and report their number. Raises DomainError."""
-    keys = _parse_selected_keys(request)
-    reason = request.POST.get("why", "")
-    action = request.POST.get("act", "")
-    if not keys:
-        raise DomainError("No messages selected.", "Select messages, then choose an action.")
-    key_list = ",".join(map(str, keys))
-    if action == "redrive":
-        return redirect(reverse("redrive-new", args=[letter_source.pk], query={"letters": key_list}))
-    if action == "discard":
-        # Discarding cannot be undone, so another page first shows its effect and the number of messages.
-        return redirect(
-            reverse("letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason})
-        )
-    if action not in ACTIONS:
-        return render_error(request, HTTPStatus.BAD_REQUEST)
-    new_state, apply = ACTIONS[action]
-    changed_count = apply(letter_source, keys, reason, by)
-    messages.success(request, f"{changed_count:,} of {len(keys):,} {new_state}.")
-    return redirect(return_url)

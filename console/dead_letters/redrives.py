@@ -1,28 +1,24 @@
 """The page of one redrive, and the list of all."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
+from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any
 
-from django.contrib import messages
-from django.http import HttpResponse, QueryDict
-from django.shortcuts import get_object_or_404, redirect, render
+from django.http import HttpResponse
+from django.shortcuts import get_object_or_404, render
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
-from console.dead_letters.forms import read_line, read_rate
 from console.error_pages import describe_error, get_status
-from console.forms.numbers import parse_number
+from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs, waves
-from registry.design.quantities.plurals import format_count
 from registry.models import (
-    DeadLetter,
     Person,
     RedriveItem,
     RedriveJob,
@@ -40,36 +36,42 @@ OTHER_FILTERS = {
     "resolved": "Reported as processed",
     "presumed_resolved": "Counted as processed",
 }
-SETTLE_ACTIONS = ("arrived", "lost")
-SETTLE_ALL_ACTIONS = ("all_arrived", "all_lost")
-UNKNOWN_RESULT_ACTIONS = ("all_done", "all_reopened")
+
+
 SETTLE_LABEL = "How do you know?"
 ItemState = RedriveItem.State
-Action = Callable[[RedriveJob, Person, str], str]
+
+
+@dataclass(frozen=True, slots=True)
+class Refusal:
+    """A refused action, with what was typed and the page's name for the field that it was typed in."""
+
+    error: DomainError
+    field: str
+    typed: FormData
 
 
 @never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def redrive(request: PageRequest, job: int) -> HttpResponse:
     """Show the progress of a redrive and the available actions. The page refreshes every few seconds until it ends."""
+    return render_page(request, get_job(job))
+
+
+def get_job(key: int) -> RedriveJob:
+    return get_object_or_404(RedriveJob.objects.select_related(*_RELATED), pk=key)
+
+
+def render_page(request: PageRequest, redrive_job: RedriveJob, refusal: Refusal | None = None) -> HttpResponse:
     by = get_user(request)
-    redrive_job = get_object_or_404(RedriveJob.objects.select_related(*_RELATED), pk=job)
-    refusal: DomainError | None = None
-    if request.method == "POST":
-        try:
-            messages.success(request, _apply_action(redrive_job, by, request.POST))
-        except DomainError as error:
-            refusal = error
-        else:
-            return redirect(request.get_full_path())
     is_partial = request.htmx.target == "redrive"
     template = (
         "console/dead_letters/redrives/standing.html" if is_partial else "console/dead_letters/redrives/redrive.html"
     )
     context = _build_status_context(request, redrive_job, by)
     if refusal:
-        context |= _build_error_context(refusal, request.POST, context)
-    return render(request, template, context, status=get_status(refusal) if refusal else HTTPStatus.OK)
+        context |= _build_error_context(refusal, context)
+    return render(request, template, context, status=get_status(refusal.error) if refusal else HTTPStatus.OK)
 
 
 def all_redrives(request: PageRequest) -> HttpResponse:
@@ -146,102 +148,28 @@ def _get_note_label(allowed: Mapping[str, bool]) -> str:
     return "Note, or reason to cancel" if allowed["may_approve"] or allowed["may_resume"] else "Reason to cancel"
 
 
-def _build_error_context(error: DomainError, posted: QueryDict, status_context: Mapping[str, Any]) -> dict[str, Any]:
+def _build_error_context(refusal: Refusal, status_context: Mapping[str, Any]) -> dict[str, Any]:
     """Return the context that shows an error and keeps the typed values, which is why the page does not refresh."""
-    letter = parse_number(posted.get("letter", "")) if posted.get("act") in SETTLE_ACTIONS else None
-    is_for_all = posted.get("act") in SETTLE_ALL_ACTIONS
-    label = SETTLE_LABEL if letter or is_for_all else status_context["note_label"]
-    uncertain = {row.letter_id for row in status_context["page"].rows if row.state == ItemState.UNCERTAIN}
-    field: str | int
-    if posted.get("act") in UNKNOWN_RESULT_ACTIONS:
-        field, has_field, label = "unknown", status_context["progress"].result_unknown, SETTLE_LABEL
-    elif posted.get("act") == "change_rate":
-        field, has_field = "rate", True
-    elif is_for_all:
-        field, has_field = "all", status_context["may_settle"] and status_context["progress"].uncertain > 1
-    elif letter:
-        field, has_field = letter, status_context["may_settle"] and letter in uncertain
+    error, typed = refusal.error, refusal.typed
+    field: str | int = refusal.field
+    label = SETTLE_LABEL
+    if field == "unknown":
+        has_field = status_context["progress"].result_unknown
+    elif field == "all":
+        has_field = status_context["may_settle"] and status_context["progress"].uncertain > 1
+    elif field == "letter":
+        field = typed["letter"]
+        uncertain = {row.letter_id for row in status_context["page"].rows if row.state == ItemState.UNCERTAIN}
+        has_field = status_context["may_settle"] and field in uncertain
     else:
-        field, has_field = "note", status_context["may_act"]
+        label = status_context["note_label"]
+        has_field = field == "rate" or status_context["may_act"]
     return {
         "refused": describe_error(error, {"why": label, "note": label, "rate_per_minute": "Rate"}),
-        "typed_rate": posted.get("rate_per_minute", ""),
-        "note": posted.get("note", ""),
+        "typed_rate": typed.get("rate_per_minute", ""),
+        "note": typed.get("note", ""),
         "typed_in": field,
         "wrong": field if isinstance(error, Invalid) else None,
         "has_field": has_field,
         "refreshes": False,
     }
-
-
-def _apply_action(job: RedriveJob, by: Person, posted: QueryDict) -> str:
-    """Apply the requested action and describe its result. Raises DomainError."""
-    action = posted.get("act", "")
-    note = read_line(posted, "note")
-    if action in SETTLE_ACTIONS:
-        return _settle(job, by, action, posted.get("letter", ""), note)
-    if action in SETTLE_ALL_ACTIONS:
-        arrived = action == "all_arrived"
-        seen = parse_number(posted.get("seen", "")) or 0
-        count = actions.settle_all_uncertain(job, arrived=arrived, seen=seen, reason=note, by=by)
-        return f"{count:,} messages are marked as {'delivered' if arrived else 'not delivered'}."
-    if action in UNKNOWN_RESULT_ACTIONS:
-        is_done = action == "all_done"
-        seen = parse_number(posted.get("seen", "")) or 0
-        count = actions.decide_unknown_results(job, is_done=is_done, seen=seen, reason=note, by=by)
-        return f"{format_count(count, 'message is', 'messages are')} {'done' if is_done else 'open again'}."
-    if action == "change_rate":
-        rate = read_rate(posted) or 0
-        jobs.change_rate(job, rate, by=by)
-        return f"It now sends up to {rate:,} a minute."
-    if action not in _ACTIONS:
-        raise DomainError("Unknown action.", "Use one of the buttons of this page.")
-    return _ACTIONS[action](job, by, note)
-
-
-def _settle(job: RedriveJob, by: Person, action: str, letter: str, reason: str) -> str:
-    queryset = DeadLetter.objects.select_related("source__integration", "source__broker__environment")
-    uncertain = get_object_or_404(queryset.filter(items__job=job), pk=parse_number(letter) or 0)
-    settled = actions.settle_uncertain(uncertain, arrived=action == "arrived", reason=reason, by=by)
-    return f"Message {settled.pk} {actions.SETTLED_LABELS[settled.state]}."
-
-
-def _start(job: RedriveJob, by: Person, note: str) -> str:
-    jobs.start(job, by=by)
-    return "Its messages are being collected."
-
-
-def _approve(job: RedriveJob, by: Person, note: str) -> str:
-    jobs.approve(job, by=by, note=note)
-    return "Approved. Sending starts now."
-
-
-def _pause(job: RedriveJob, by: Person, note: str) -> str:
-    jobs.pause(job, reason=note, by=by)
-    return "Paused. Nothing is sent until someone resumes it."
-
-
-def _resume(job: RedriveJob, by: Person, note: str) -> str:
-    jobs.resume(job, by=by, note=note)
-    return "Resumed."
-
-
-def _skip_wait(job: RedriveJob, by: Person, note: str) -> str:
-    waves.skip_wait(job, reason=note, by=by)
-    return "It continues without waiting for the messages sent so far."
-
-
-def _cancel(job: RedriveJob, by: Person, note: str) -> str:
-    waiting = jobs.get_progress(job).waiting
-    jobs.cancel(job, reason=note, by=by)
-    return f"It is cancelled. {waiting:,} {'message' if waiting == 1 else 'messages'} that were waiting are open again."
-
-
-_ACTIONS: Mapping[str, Action] = {
-    "start": _start,
-    "approve": _approve,
-    "pause": _pause,
-    "resume": _resume,
-    "skip_wait": _skip_wait,
-    "cancel": _cancel,
-}

@@ -5,16 +5,18 @@ from typing import Any
 from uuid import uuid4
 
 from django.db.models import QuerySet
-from django.http import HttpResponse, QueryDict
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render, resolve_url
 from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
-from console.dead_letters.forms import read_line, read_rate
+from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
 from console.error_pages import get_status, list_problems
+from console.forms.action_forms import ActionForm, FlagField, LineField, NumberField, TextField, TextListField
+from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -33,23 +35,49 @@ FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent")
 NO_REASON = "Retried without a reason"
 
 
+class RetryForm(ActionForm):
+    idempotency_key = TextField()
+    seen = NumberField()
+    destination = TextListField()
+    warned = TextListField()
+    reason = LineField()
+    override_reason = LineField()
+    rate_per_minute = LineField()
+    stop_percent = TextField(default="10")
+    sends_envelopes = FlagField()
+
+    def clean(self) -> FormData:
+        return self.cleaned_data | {"answers": self.collect_prefixed("to:")}
+
+
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def retry(request: PageRequest, source: int) -> HttpResponse:
-    """Show the plan. A POST request recalculates it, or starts the redrive if the plan has not changed."""
-    by, posted = get_user(request), request.POST
+    """Show the plan. A POST request recalculates it."""
+    return _handle(request, source, sends=False)
+
+
+@never_cache
+@require_POST
+def send(request: PageRequest, source: int) -> HttpResponse:
+    """Start the redrive if the plan has not changed."""
+    return _handle(request, source, sends=True)
+
+
+def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
+    by, typed = get_user(request), RetryForm.read(request)
     letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
     permissions.require_redriver(by)
     selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
-    if started_job := _find_started(letter_source, posted, by):
+    if started_job := _find_started(letter_source, typed, by):
         return redirect("redrive", started_job.pk)
     letters = selector.select(letter_source).of_state(DeadLetter.State.OPEN).order_by()
     may_accept = permissions.may_manage_sources(by, letter_source.owner)
     questions = proposals.list_questions(letter_source, letters)
-    _answer(questions, request, may_accept=may_accept)
+    _answer(questions, request, typed, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
-    rate = read_rate(posted)
-    options: dict[str, Any] = {"sends_forbidden": bool(read_line(posted, "override_reason")), "rate_per_minute": rate}
+    rate = parse_rate(typed["rate_per_minute"])
+    options: dict[str, Any] = {"sends_forbidden": bool(typed["override_reason"]), "rate_per_minute": rate}
     plans = make_plans(letter_source, selector, by=by, choices=choices, asks_broker=True, **options)
     ready_plans = [plan for plan in plans if plan.is_ready]
     sending = sum(plan.sending for plan in ready_plans)
@@ -58,17 +86,17 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     targeted_letters = letters.alias(target=targets.build_expression(letter_source, choices))
     trips = {
         plan.topic: round_trip.check(
-            letter_source, plan, targeted_letters.filter(target=plan.topic), sends_envelopes="sends_envelopes" in posted
+            letter_source, plan, targeted_letters.filter(target=plan.topic), sends_envelopes=typed["sends_envelopes"]
         )
         for plan in ready_plans
     }
     problems: list[Problem] = []
     status: int = HTTPStatus.OK
-    if posted.get("act") == "send":
+    if sends:
         try:
-            _require_as_seen(plans, questions, seen, posted)
-            _require_sound_trips(trips, posted)
-            return redirect("redrive", _start(letter_source, selector, ready_plans, questions, posted, by).pk)
+            _require_as_seen(plans, questions, seen, typed)
+            _require_sound_trips(trips, typed)
+            return redirect("redrive", _start(letter_source, selector, ready_plans, questions, typed, by).pk)
         except DomainError as error:
             problems, status = list_problems(error), get_status(error)
     plan = (ready_plans or plans)[0]
@@ -90,8 +118,8 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
         "is_few": is_few(sending),
         "max_letters": MAX_LETTERS,
         "chosen": _describe_selection(letter_source, selector),
-        "posted": posted,
-        "key": posted.get("idempotency_key") or uuid4().hex,
+        "posted": typed,
+        "key": typed["idempotency_key"] or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
         "approvers": jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMES],
         "edits": _list_edits(targeted_letters, ready_plans),
@@ -107,9 +135,9 @@ def get_dialog_url(request: PageRequest) -> str:
     return url if url.startswith(resolve_url("dead-letters")) and permissions.may_redrive(get_user(request)) else ""
 
 
-def _find_started(source: DeadLetterSource, posted: QueryDict, by: Person) -> RedriveJob | None:
+def _find_started(source: DeadLetterSource, typed: FormData, by: Person) -> RedriveJob | None:
     """Return the redrive that this form started, if it is submitted twice."""
-    key = posted.get("idempotency_key", "").replace("\x00", "")
+    key = typed["idempotency_key"].replace("\x00", "")
     return source.redrives.filter(idempotency_key=key, requested_by=by).first() if key else None
 
 
@@ -117,36 +145,39 @@ def _list_allowed(question: Question, *, may_accept: bool) -> list[Option]:
     return [option for option in question.options if may_accept or not option.new_origin]
 
 
-def _answer(questions: list[Question], request: PageRequest, *, may_accept: bool) -> None:
+def _answer(questions: list[Question], request: PageRequest, typed: FormData, *, may_accept: bool) -> None:
     """An opened page selects the answers in its link, or else the likely ones. A redrive only takes the form's."""
     for question in questions:
         options = _list_allowed(question, may_accept=may_accept)
-        likely_topic = next((option.topic for option in options if option.hint and not request.POST), None)
-        topic = (request.POST or request.GET).get(f"to:{question.key}", likely_topic)
+        if request.method == "POST":
+            topic = typed["answers"].get(question.key)
+        else:
+            likely_topic = next((option.topic for option in options if option.hint), None)
+            topic = request.GET.get(f"to:{question.key}", likely_topic)
         question.answer = next((option for option in options if option.topic == topic), None)
 
 
-def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, posted: QueryDict) -> None:
+def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, typed: FormData) -> None:
     """Raise DomainError unless the redrive does what the page showed."""
     ready_plans = [plan for plan in plans if plan.is_ready]
     if not ready_plans:
         is_open = any(not question.answer for question in questions) and not any(plan.sending for plan in plans)
         raise DomainError("Nothing was sent.", "Choose where the messages go." if is_open else "See below why.")
-    if parse_number(posted.get("seen", "")) != seen:
+    if typed["seen"] != seen:
         sending = sum(plan.sending for plan in ready_plans)
         raise DomainError(f"The plan has changed: it now sends {sending:,}.", "Check it again. Nothing was sent.")
     for plan in ready_plans:
-        if plan.topic not in posted.getlist("destination") and not plan.audience.is_queue:
+        if plan.topic not in typed["destination"] and not plan.audience.is_queue:
             raise DomainError(
                 f"Others may read {plan.topic} too.", "Check who gets the messages. Nothing was sent yet."
             )
 
 
-def _require_sound_trips(trips: dict[str, round_trip.RoundTrip], posted: QueryDict) -> None:
+def _require_sound_trips(trips: dict[str, round_trip.RoundTrip], typed: FormData) -> None:
     for topic, trip in trips.items():
         if trip.refusal:
             raise DomainError("Nothing was sent.", trip.refusal)
-        if trip.doubts and topic not in posted.getlist("warned"):
+        if trip.doubts and topic not in typed["warned"]:
             raise DomainError("A second failure may not come back.", "Read the warning below. Nothing was sent yet.")
     if all(trip.skipped and not trip.examined for trip in trips.values()):
         raise DomainError("Nothing was sent.", "See below why.")
@@ -157,7 +188,7 @@ def _start(
     selector: Selector,
     plans: list[Plan],
     questions: list[Question],
-    posted: QueryDict,
+    typed: FormData,
     by: Person,
 ) -> RedriveJob:
     topics = [plan.topic for plan in plans]
@@ -165,16 +196,16 @@ def _start(
     return jobs.create_draft(
         source,
         selector,
-        reason=read_line(posted, "reason") or ("" if plans[0].needs_second else NO_REASON),
+        reason=typed["reason"] or ("" if plans[0].needs_second else NO_REASON),
         destination=topics[0],
         further_destinations=topics[1:],
         choices=proposals.accept(source, answered, by=by),
-        idempotency_key=posted.get("idempotency_key", ""),
-        rate_per_minute=read_rate(posted),
-        override_reason=read_line(posted, "override_reason"),
-        stop_percent=parse_number(posted.get("stop_percent", "10")) or 0,
+        idempotency_key=typed["idempotency_key"],
+        rate_per_minute=parse_rate(typed["rate_per_minute"]),
+        override_reason=typed["override_reason"],
+        stop_percent=parse_number(typed["stop_percent"]) or 0,
         asks_broker=True,
-        sends_envelopes="sends_envelopes" in posted,
+        sends_envelopes=typed["sends_envelopes"],
         needs_evidence=True,
         starts=True,
         by=by,

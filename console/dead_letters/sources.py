@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from django.contrib import messages
-from django.http import HttpResponse, QueryDict
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
@@ -13,7 +13,9 @@ from console.current_user import get_user
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.dead_letters.retry_dialog import get_dialog_url
 from console.error_pages import describe_error, get_status
+from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.forms.common import add_form_errors, get_form_status
+from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.requests import PageRequest
@@ -42,6 +44,12 @@ class ModeOption:
     risk: str
     is_chosen: bool
     is_agreed: bool
+
+
+class ModeForm(ActionForm):
+    mode = TextField()
+    mode_seen = TextField(default=None)
+    agreed = TextListField()
 
 
 def sources(request: PageRequest, slug: str) -> HttpResponse:
@@ -107,11 +115,12 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
     letter_source.integration = integration
     permissions.require_source_keeper(by, letter_source.owner)
     form = EditSourceForm(request.POST if request.method == "POST" else None, source=letter_source)
+    typed = ModeForm.read(request)
     problems: list[str] = []
     status = 200
     if request.method == "POST":
         try:
-            if message := _save(letter_source, form, request.POST, by):
+            if message := _save(letter_source, form, typed, by):
                 messages.success(request, message)
                 return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
@@ -121,8 +130,8 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
     context = head | {
         "source": letter_source,
         "form": form,
-        "ways": _list_mode_options(letter_source, request.POST),
-        "mode_seen": request.POST.get("mode_seen", letter_source.mode),
+        "ways": _list_mode_options(letter_source, typed),
+        "mode_seen": typed["mode_seen"] or letter_source.mode,
         "agreed_label": CONSENT_LABEL,
         "problems": problems,
         "grade": guarantees.get_redrive_guarantee(route),
@@ -132,16 +141,16 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
     return render(request, "console/dead_letters/sources/settings.html", context, status=400 if form.errors else status)
 
 
-def _save(source: DeadLetterSource, form: EditSourceForm, posted: QueryDict, by: Person) -> str:
+def _save(source: DeadLetterSource, form: EditSourceForm, typed: FormData, by: Person) -> str:
     """Save the settings and describe the result, which is empty if a field has a problem. Raises DomainError."""
     if not form.is_valid():
         return ""
-    mode = posted.get("mode", "")
+    mode = typed["mode"]
     try:
-        if mode == posted.get("mode_seen"):
+        if mode == typed["mode_seen"]:
             keeping.change(source, **form.to_arguments(), by=by)
             return f"The settings of {source.place} are saved."
-        agreed = mode in posted.getlist("agreed")
+        agreed = mode in typed["agreed"]
         updated = keeping.change_with_mode(source, mode, agreed=agreed, **form.to_arguments(), by=by)
     except Invalid as error:
         if LABELS.keys() & {problem.path for problem in error.problems}:
@@ -151,10 +160,10 @@ def _save(source: DeadLetterSource, form: EditSourceForm, posted: QueryDict, by:
     return f"The settings of {updated.place} are saved. Reading mode: {updated.get_mode_display().lower()}."
 
 
-def _list_mode_options(source: DeadLetterSource, posted: QueryDict) -> list[ModeOption]:
+def _list_mode_options(source: DeadLetterSource, typed: FormData) -> list[ModeOption]:
     possible = reading_modes.list_modes(source)
-    agreed = posted.getlist("agreed")
-    selected = posted.get("mode") if posted.get("mode") in possible else source.mode
+    agreed = typed["agreed"]
+    selected = typed["mode"] if typed["mode"] in possible else source.mode
     modes = (DeadLetterSource.Mode(value) for value in possible)
     return [
         ModeOption(mode, mode.label, reading_modes.describe_risk(source, mode), mode == selected, mode in agreed)

@@ -1,6 +1,6 @@
 """The buttons of an open block. Each changes the form, which is then saved like typed text."""
 
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Set
 from typing import TypeVar
 
 from console.document import pasting, typed_values
@@ -20,24 +20,12 @@ Row = TypeVar("Row")
 ROW_ACTIONS = ("up", "down", "copy", "insert", "delete")
 
 
-def apply(form: BlockForm, post: Mapping[str, str], names: Names, defaults: Set[str]) -> None:
-    """Run the action in `act`, such as `delete:topics.1`, if it is about something inside the block."""
-    verb, _, address = post.get("act", "").partition(":")
+def add_row(form: BlockForm, address: str) -> None:
     node = form.find(address)
-    if verb == "paste":
-        _paste(form, address, post.get("pasted") or post.get(f"pasted.{address}", ""), names, defaults)
-    elif verb == "undo":
-        _undo(form, post.get("undo", ""))
-    elif node is None:
-        return
-    elif verb == "add" and node.spec.kind == "items":
+    if node is not None and node.spec.kind == "items":
         _require_room(node.children)
         form.focus = node.build_row()
         node.children.append(form.focus)
-    elif verb in ROW_ACTIONS and node.index is not None and not node.is_block:
-        _rearrange_row(form, verb, node)
-    elif verb in ("schema", "example") and isinstance(node.stored, bodies.WITH_JSON):
-        _generate(form, verb, node, names)
 
 
 def rearrange(rows: list[Row], verb: str, index: int, build_row: Callable[[], Row]) -> int:
@@ -59,7 +47,10 @@ def _require_room(rows: list[Row]) -> None:
         raise Conflict(f"A list holds at most {MAX_LIST_LENGTH} items.", "Split the integration in two.")
 
 
-def _rearrange_row(form: BlockForm, verb: str, row: Node) -> None:
+def rearrange_row(form: BlockForm, verb: str, address: str) -> None:
+    row = form.find(address)
+    if row is None or row.index is None or row.is_block:
+        return
     items = row.parent
     assert items is not None
     if verb == "delete":
@@ -73,13 +64,13 @@ def _rearrange_row(form: BlockForm, verb: str, row: Node) -> None:
         form.focus = rows[index] if rows else items
 
 
-def _paste(form: BlockForm, address: str, text: str, names: Names, defaults: Set[str]) -> None:
+def paste(form: BlockForm, address: str, text: str, names: Names, defaults: Set[str]) -> None:
     for items in form.node.walk_block():
         if start := pasting.find_start(items, address):
-            undo = _seal_rows(items)
+            sealed_rows = _seal_rows(items)
             form.focus, remarks = pasting.paste(start, text, names, defaults)
             form.remarks += remarks
-            form.undo = undo if form.focus else ""
+            form.undo = sealed_rows if form.focus else ""
             return
     form.remarks.append("Nothing was pasted, because that table no longer exists.")
 
@@ -88,15 +79,18 @@ def _seal_rows(items: Node) -> str:
     return sealing.seal([items.address, documents.dump(items.collect())])
 
 
-def _undo(form: BlockForm, sealed: str) -> None:
+def undo(form: BlockForm, sealed: str) -> None:
     match sealing.unseal(sealed):
         case [str(address), list(rows)] if items := form.find(address):
             typed_values.fill(items, rows)
             form.focus = items
 
 
-def _generate(form: BlockForm, verb: str, node: Node, names: Names) -> None:
+def generate(form: BlockForm, verb: str, address: str, names: Names) -> None:
     """Derive the schema from the example, or the reverse. Neither replaces what is written."""
+    node = form.find(address)
+    if node is None or not isinstance(node.stored, bodies.WITH_JSON):
+        return
     part = node.collect()
     body = bodies.get_body(part)
     form.focus = target = node[body.schema_field if verb == "schema" else body.example_field]

@@ -1,6 +1,8 @@
 """Opens and saves one block. A script gets the block alone, and a browser without one the whole page."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from functools import wraps
 
 from django.http import Http404, HttpResponse, JsonResponse
 from django.shortcuts import redirect
@@ -14,8 +16,10 @@ from console.document.block_form import BlockForm, Clash
 from console.document.drawing import Drawing
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
+from console.forms.action_forms import ActionForm, TextField
+from console.forms.form_pages import FormData
 from console.integration import discussion
-from console.requests import PageRequest
+from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.design.record import addresses
 from registry.design.record.base import Part
@@ -26,6 +30,20 @@ from registry.services.authoring import editing
 from registry.services.catalog import entries
 from registry.support.errors import DomainError
 from registry.support.names import derive_slug
+
+Action = Callable[[VersionSheet, BlockForm, FormData], HttpResponse]
+
+
+class ButtonForm(ActionForm):
+    act = TextField()
+    """The button's verb and the address that it is about, such as `delete:topics.1`."""
+    pasted = TextField()
+    undo = TextField()
+
+    def clean(self) -> FormData:
+        address = self.cleaned_data["act"].partition(":")[2]
+        pasted = self.cleaned_data["pasted"] or self.collect_prefixed("pasted.").get(address, "")
+        return self.cleaned_data | {"address": address, "pasted": pasted}
 
 
 @never_cache
@@ -43,16 +61,80 @@ def open_block(request: PageRequest, slug: str) -> HttpResponse:
     return JsonResponse(_describe_form(Drawing(sheet, form.node, form)))
 
 
-@require_POST
-def save_block(request: PageRequest, slug: str) -> HttpResponse:
+def _block_action(action: Action) -> View:
+    """Give an action the block's form and its button, and answer its refusal with the typed text still in place."""
+
+    @require_POST
+    @wraps(action)
+    def view(request: PageRequest, slug: str) -> HttpResponse:
+        return _handle(request, slug, action)
+
+    return view
+
+
+@_block_action
+def save_block(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
     """Save the values that can be read, merged with what others have saved."""
+    return _save(sheet, form)
+
+
+@_block_action
+def finish_block(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    return _save(sheet, form, closes=True)
+
+
+@_block_action
+def add_to_catalog(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    _create_entry(sheet, form, button["address"])
+    return _save(sheet, form)
+
+
+@_block_action
+def add_row(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    return _save(sheet, form, lambda: actions.add_row(form, button["address"]))
+
+
+@_block_action
+def paste_rows(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    address, text = button["address"], button["pasted"]
+    return _save(sheet, form, lambda: actions.paste(form, address, text, sheet.names, sheet.defaults))
+
+
+@_block_action
+def undo(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    return _save(sheet, form, lambda: actions.undo(form, button["undo"]))
+
+
+@_block_action
+def derive_schema(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    return _save(sheet, form, lambda: actions.generate(form, "schema", button["address"], sheet.names))
+
+
+@_block_action
+def derive_example(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+    return _save(sheet, form, lambda: actions.generate(form, "example", button["address"], sheet.names))
+
+
+def build_rearranging_view(verb: str) -> View:
+    """Return the view that moves, copies, inserts or deletes a row, or the block itself."""
+
+    @_block_action
+    def rearrange(sheet: VersionSheet, form: BlockForm, button: FormData) -> HttpResponse:
+        if button["address"] == form.node.address and form.node.index is not None:
+            return _save(sheet, form, block_verb=verb)
+        return _save(sheet, form, lambda: actions.rearrange_row(form, verb, button["address"]))
+
+    return rearrange
+
+
+def _handle(request: PageRequest, slug: str, action: Action) -> HttpResponse:
     sheet = page.load_newest(request, slug)
     permissions.require_writer(get_user(request), sheet.integration)
     form = _read_form(sheet)
     if form is None:
         return _refuse(drafts.INCOMPLETE, status=400) if request.htmx else page.render_incomplete(sheet)
     try:
-        return _save(sheet, form)
+        return action(sheet, form, ButtonForm.read(request))
     except Clash as clash:
         conflicts, refusal = clash.conflicts, ""
     except DomainError as error:
@@ -103,17 +185,21 @@ def _copy(part: Part, siblings: list[Part]) -> Part:
     return part.model_copy(update={str(part.KEY): name})
 
 
-def _save(sheet: VersionSheet, form: BlockForm) -> HttpResponse:
+def _save(
+    sheet: VersionSheet,
+    form: BlockForm,
+    change_form: Callable[[], None] | None = None,
+    *,
+    block_verb: str = "",
+    closes: bool = False,
+) -> HttpResponse:
     request = sheet.request
-    verb, _, address = request.POST.get("act", "").partition(":")
-    if verb == "catalog":
-        _add_to_catalog(sheet, form, address)
     # If more was typed meanwhile, the page goes on from what it sent, and its next save merges again.
     sent_base = form.seal(form.node.collect(keeps_blank_rows=True))
-    actions.apply(form, request.POST, sheet.names, sheet.defaults)
+    if change_form:
+        change_form()
     shortcuts.complete(form, sheet.record, sheet.names)
-    is_about_block = address == form.node.address and form.node.index is not None and verb in actions.ROW_ACTIONS
-    edit = _BlockEdit(form, request, verb if is_about_block else "")
+    edit = _BlockEdit(form, request, block_verb)
     sheet = page.continue_with(sheet, editing.apply(sheet.integration, edit, by=get_user(request)))
     if edit.deleted:
         undoing.remember(sheet, edit.deleted)
@@ -122,14 +208,14 @@ def _save(sheet: VersionSheet, form: BlockForm) -> HttpResponse:
         form.undo = ""
         form.remarks.append(f"{_name_other_writers(sheet, form)} also changed this. Both changes are kept.")
     form.continue_from(sheet.root.descend(edit.address), sheet.version.revision.etag)
-    if not request.htmx and verb == "done" and not form.is_unsaved and not form.remarks:
+    if not request.htmx and closes and not form.is_unsaved and not form.remarks:
         return redirect(f"{sheet.url}#block-{edit.address}")
     # A name that is new to the catalog is no mistake. The form offers to add it.
     has_mistakes = any(not node.new_name for node in form.unread_nodes)
     return _respond(sheet, form, sent_base=sent_base, status=400 if has_mistakes else 200)
 
 
-def _add_to_catalog(sheet: VersionSheet, form: BlockForm, address: str) -> None:
+def _create_entry(sheet: VersionSheet, form: BlockForm, address: str) -> None:
     node, by = form.find(address), get_user(sheet.request)
     if node is None or not node.new_name:
         return

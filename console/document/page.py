@@ -14,6 +14,7 @@ from console.document.block_form import BlockForm
 from console.document.links import build_section_url
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
+from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.design.record.findings import Severity
@@ -21,6 +22,10 @@ from registry.formats.exporters.html_page import build_page_css
 from registry.models import Integration, Review, Revision, SignOff, Version, to_version
 from registry.models.review.reviews import list_document_roles
 from registry.services.authoring import revisions
+
+
+class SectionForm(ActionForm):
+    section = TextField()
 
 
 @never_cache
@@ -111,7 +116,8 @@ def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     """Create a draft from the newest revision, and show it."""
     integration = subject.find(slug)
     revisions.start_draft(integration, by=get_user(request))
-    return redirect(build_section_url(integration, request.POST.get("section") or request.GET.get("section", "")))
+    section = SectionForm.read(request)["section"] or request.GET.get("section", "")
+    return redirect(build_section_url(integration, section))
 
 
 def _load_last_round(version: Version) -> Review | None:

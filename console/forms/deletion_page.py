@@ -7,6 +7,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
+from console.forms.action_forms import EtagForm
 from console.forms.form_pages import Link
 from console.requests import PageRequest
 from registry.services.deletion_plans import DeletionPlan
@@ -24,7 +25,7 @@ def handle(
     refusal, status = None, HTTPStatus.OK
     if request.method == "POST":
         try:
-            return delete(request.POST.get("etag", ""))
+            return delete(EtagForm.read(request)["etag"])
         except Conflict as error:
             refusal, status = error, HTTPStatus.BAD_REQUEST
     context = {"crumb": crumb, "lead": lead, "plan": build_plan(), "refusal": refusal}

@@ -7,13 +7,13 @@ from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods, require_POST
+from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from console.charts import policy_picture
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.forms import form_pages
-from console.forms.numbers import parse_number
+from console.forms.action_forms import FlagField, NoteForm, NumberField, ReasonForm
 from console.integration import subject
 from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
@@ -23,7 +23,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.overrides import apply_patch, merge_patches
 from registry.design.record.findings import InvalidRecord
-from registry.models import Environment, Integration, Override, Person, Release
+from registry.models import Environment, Integration, Override, Release
 from registry.services.live import overrides, releases
 from registry.support.errors import DomainError
 
@@ -52,30 +52,42 @@ class EmergencyForm(forms.Form):
         self.fields["contract"] = forms.ChoiceField(required=False, choices=choices, widget=widget)
 
 
+class OverrideForm(ReasonForm):
+    minutes = NumberField(default=0)
+    seen = NumberField()
+
+
+class EndForm(NoteForm):
+    to_live = FlagField()
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start an override with the values that were changed in the form, or add them to the running one."""
-    by = get_user(request)
     integration, before = _find_release(request, slug)
+    if request.method != "POST":
+        return _render_form(request, integration, before)
+    try:
+        patch = _build_form(request, before).require_patch()
+        new_override = overrides.begin(
+            integration, before.environment, patch=patch, adds=True, by=get_user(request), **OverrideForm.read(request)
+        )
+    except DomainError as error:
+        return _render_form(request, integration, before, error)
+    return _confirm(request, new_override, f"{before.environment.name} is overridden")
+
+
+@require_POST
+def preview(request: PageRequest, slug: str) -> HttpResponse:
+    return _render_form(request, *_find_release(request, slug))
+
+
+def _render_form(
+    request: PageRequest, integration: Integration, before: Release, refusal: DomainError | None = None
+) -> HttpResponse:
+    by = get_user(request)
     form = _build_form(request, before)
-    minutes = parse_number(request.POST.get("minutes", ""))
-    refusal: DomainError | None = None
-    if request.method == "POST" and "preview" not in request.POST:
-        try:
-            new_override = overrides.begin(
-                integration,
-                before.environment,
-                patch=form.require_patch(),
-                reason=request.POST.get("reason", ""),
-                minutes=minutes or 0,
-                by=by,
-                seen=parse_number(request.POST.get("seen", "")),
-                adds=True,
-            )
-        except DomainError as error:
-            refusal = error
-        else:
-            return _confirm(request, new_override, f"{before.environment.name} is overridden")
+    minutes = OverrideForm.read(request)["minutes"]
     context = subject.build_head_context(integration, by=by, tab="live") | {
         **form.build_context(list_problems(refusal) if refusal else [], ("reason", "minutes")),
         "before": before,
@@ -130,29 +142,48 @@ def _confirm(request: PageRequest, override: Override, done: str) -> HttpRespons
     return subject.redirect_to_live(override.integration, override.environment)
 
 
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Show what an override changes, who started it and why. It can be ended and reviewed here."""
+    """Show what an override changes, who started it and why."""
+    return _render_page(request, slug, _get_override(slug, key))
+
+
+@require_POST
+def end(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    current_override = _get_override(slug, key)
+    environment = current_override.environment
+    typed = EndForm.read(request)
+    try:
+        release = overrides.end(current_override, by=get_user(request), note=typed["note"])
+    except DomainError as error:
+        return _render_page(request, slug, current_override, error)
+    messages.success(request, f"{release.revision.version} is live again in {environment.name}, without the override.")
+    if typed["to_live"]:
+        return subject.redirect_to_live(current_override.integration, environment)
+    return redirect("override", slug, key)
+
+
+@require_POST
+def review(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    current_override = _get_override(slug, key)
+    try:
+        overrides.review(current_override, by=get_user(request), **NoteForm.read(request))
+    except DomainError as error:
+        return _render_page(request, slug, current_override, error)
+    messages.success(request, "Override reviewed.")
+    return redirect("override", slug, key)
+
+
+def _get_override(slug: str, key: int) -> Override:
+    related = ("begun_by", "ended_by", "reviewed_by", "environment")
+    return get_object_or_404(Override.objects.select_related(*related), integration__slug=slug, pk=key)
+
+
+def _render_page(
+    request: PageRequest, slug: str, current_override: Override, refusal: DomainError | None = None
+) -> HttpResponse:
     by = get_user(request)
     integration = subject.find(slug)
-    people = ("begun_by", "ended_by", "reviewed_by", "environment")
-    current_override = get_object_or_404(Override.objects.select_related(*people), integration=integration, pk=key)
-    refusal: DomainError | None = None
-    if request.method == "POST":
-        note = request.POST.get("note", "")
-        try:
-            message = (
-                _end(current_override, by, note)
-                if request.POST.get("act") == "end"
-                else _review(current_override, by, note)
-            )
-        except DomainError as error:
-            refusal = error
-        else:
-            messages.success(request, message)
-            if "to_live" in request.POST:
-                return subject.redirect_to_live(integration, current_override.environment)
-            return redirect("override", slug, key)
     first = (
         current_override.releases.select_related("revision", "override", "environment")
         .defer("body")
@@ -172,9 +203,9 @@ def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
         and current_override.reviewed_at is None
         and permissions.may_review_override(by, current_override),
         "refused": refusal,
-        "note": request.POST.get("note", ""),
+        "note": NoteForm.read(request)["note"],
     }
-    return render(request, "console/live/override.html", context, status=409 if refusal else 200)
+    return render(request, "console/live/override.html", context, status=get_status(refusal) if refusal else 200)
 
 
 @require_POST
@@ -211,13 +242,3 @@ def _draw(before: Release, form: PolicyForm) -> policy_picture.Picture | None:
     except InvalidRecord:
         record = None
     return form.draw(record, "With the override")
-
-
-def _end(override: Override, by: Person, note: str) -> str:
-    release = overrides.end(override, by=by, note=note)
-    return f"{release.revision.version} is live again in {override.environment.name}, without the override."
-
-
-def _review(override: Override, by: Person, note: str) -> str:
-    overrides.review(override, by=by, note=note)
-    return "Override reviewed."

@@ -1,6 +1,9 @@
 """The releases of an integration: their differences, and promoting, scheduling and rolling back."""
 
+from collections.abc import Callable
+from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import wraps
 from http import HTTPStatus
 from typing import Any
 
@@ -8,16 +11,18 @@ from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
-from django.views.decorators.http import require_http_methods, require_POST
+from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from console.comparisons.comparison_page import render_comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
+from console.forms.action_forms import NumberField, ReasonForm, TextField
+from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.lists.listings import clean_param
 from console.live.release_comparison import Difference, build_sides, compare_releases
-from console.requests import PageRequest
+from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
@@ -36,6 +41,32 @@ PLAN_FIELDS = (
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])
+
+
+class SeenReleaseForm(ReasonForm):
+    seen = NumberField()
+
+
+class ReleaseForm(SeenReleaseForm):
+    version = TextField()
+    """The form names its version, because another one may be approved or promoted while the page is open."""
+    when = TextField()
+    due_at = TextField()
+    percent = TextField(default=None)
+    minutes = TextField(default=None)
+    tolerance_percent = TextField(default=None)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Candidate:
+    """The version that a page offers to release, and the releases around it."""
+
+    integration: Integration
+    environment: Environment
+    revision: Revision
+    before: Release | None
+    source: Release | None
+    """What the environment that this one is promoted from serves."""
 
 
 def diff(request: PageRequest, slug: str) -> HttpResponse:
@@ -61,76 +92,102 @@ def diff(request: PageRequest, slug: str) -> HttpResponse:
     return render_comparison(request, integration, before, after, context)
 
 
-@allow_get_and_post
+@require_safe
 def release(request: PageRequest, slug: str) -> HttpResponse:
     """Release an approved revision in an environment, now or at a scheduled time, or promote it from another
     environment.
     """
+    return _render_release_page(request, _load_candidate(request, slug))
+
+
+def _release_action(action: Callable[[PageRequest, Candidate, FormData], HttpResponse]) -> View:
+    """Give an action the version and the form, and show its refusal on the page."""
+
+    @require_POST
+    @wraps(action)
+    def view(request: PageRequest, slug: str) -> HttpResponse:
+        candidate = _load_candidate(request, slug)
+        try:
+            return action(request, candidate, ReleaseForm.read(request))
+        except DomainError as error:
+            return _render_release_page(request, candidate, error)
+
+    return view
+
+
+@_release_action
+def release_now(request: PageRequest, candidate: Candidate, typed: FormData) -> HttpResponse:
+    by, revision, environment = get_user(request), candidate.revision, candidate.environment
+    if candidate.source and candidate.source.revision_id == revision.pk:
+        releases.promote(candidate.integration, environment, by=by, reason=typed["reason"], seen_release=typed["seen"])
+    else:
+        releases.publish(revision, environment, by=by, reason=typed["reason"], seen_release=typed["seen"])
+    messages.success(request, f"{revision.version} is live in {environment.name}.")
+    return subject.redirect_to_live(candidate.integration, environment)
+
+
+@_release_action
+def schedule(request: PageRequest, candidate: Candidate, typed: FormData) -> HttpResponse:
+    by, revision, environment = get_user(request), candidate.revision, candidate.environment
+    due_at = _parse_due_at(typed["due_at"])
+    scheduled = schedules.schedule(
+        revision, environment, due_at=due_at, by=by, reason=typed["reason"], seen_release=typed["seen"]
+    )
+    message = f"{revision.version} goes live in {environment.name} on {scheduled.due_at:%d %B %Y, %H:%M} UTC."
+    messages.success(request, message)
+    return subject.redirect_to_live(candidate.integration, environment)
+
+
+@_release_action
+def start_rollout(request: PageRequest, candidate: Candidate, typed: FormData) -> HttpResponse:
+    by, plan = get_user(request), _parse_plan(typed)
+    started = rollouts.start(
+        candidate.revision, candidate.environment, plan, by=by, reason=typed["reason"], seen_release=typed["seen"]
+    )
+    return redirect("rollout", candidate.integration.slug, started.pk)
+
+
+def _load_candidate(request: PageRequest, slug: str) -> Candidate:
     integration = subject.find(slug)
     environment = _get_environment(request.GET.get("environment", ""))
+    permissions.require_releaser(get_user(request))
     before = releases.get_in_force(integration, environment)
     source = environment.promoted_from and releases.get_in_force(integration, environment.promoted_from)
-    by = get_user(request)
-    # The form names its version, because another one may be approved or promoted while the page is open.
-    version = request.POST.get("version") or request.GET.get("version", "")
-    permissions.require_releaser(by)
-    default_revision = source.revision if source else integration.in_force
-    revision = subject.get_revision(integration, version) if version else default_revision
+    revision = source.revision if source else integration.in_force
+    if version := ReleaseForm.read(request)["version"] or request.GET.get("version", ""):
+        revision = subject.get_revision(integration, version)
     if revision is None:
         raise Http404("This integration has no version that can be released there.")
+    return Candidate(integration=integration, environment=environment, revision=revision, before=before, source=source)
+
+
+def _render_release_page(
+    request: PageRequest, candidate: Candidate, refusal: DomainError | None = None
+) -> HttpResponse:
+    by, integration, environment = get_user(request), candidate.integration, candidate.environment
+    before, revision = candidate.before, candidate.revision
+    typed = {name: text for name, text in ReleaseForm.read(request).items() if text is not None}
     problems: list[Problem] = []
     status = HTTPStatus.OK
-    if request.method == "POST":
-        try:
-            return _submit_release(request, integration, environment, revision, by)
-        except DomainError as error:
-            problems, status = list_problems(error), get_status(error)
+    if refusal:
+        problems, status = list_problems(refusal), get_status(refusal)
     planned_release = _plan_release(before, environment, revision)
     is_served = before is not None and before.revision_id == revision.pk
     earlier_roll_backs = roll_backs.list_roll_backs(before, revision.record) if before and not is_served else []
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "undone_roll_backs": [roll_back for roll_back in earlier_roll_backs if roll_back.repeated],
         "environment": environment,
-        "source": source,
+        "source": candidate.source,
         "before": before,
         "revision": revision,
         "is_served": is_served,
         "problems": {problem.path: problem for problem in problems},
-        "posted": request.POST,
-        "plan": [
-            (name, *texts, request.POST.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS
-        ],
+        "posted": typed,
+        "plan": [(name, *texts, typed.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS],
         "checks": [] if is_served else release_checks.check_release(integration, revision, environment),
         **_build_diff_context(compare_releases(before, planned_release)),
     }
     return render(request, "console/live/release.html", context, status=status)
-
-
-def _submit_release(
-    request: PageRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
-) -> HttpResponse:
-    reason = request.POST.get("reason", "")
-    seen = parse_number(request.POST.get("seen", ""))
-    if request.POST.get("when") == "gradually":
-        started = rollouts.start(
-            revision, environment, _parse_plan(request.POST), by=by, reason=reason, seen_release=seen
-        )
-        return redirect("rollout", integration.slug, started.pk)
-    if request.POST.get("when") == "later":
-        scheduled = schedules.schedule(
-            revision, environment, due_at=_parse_due_at(request.POST), by=by, reason=reason, seen_release=seen
-        )
-        message = f"{revision.version} goes live in {environment.name} on {scheduled.due_at:%d %B %Y, %H:%M} UTC."
-    else:
-        source = environment.promoted_from
-        source_release = releases.get_in_force(integration, source) if source else None
-        if source_release is not None and source_release.revision_id == revision.pk:
-            releases.promote(integration, environment, by=by, reason=reason, seen_release=seen)
-        else:
-            releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
-        message = f"{revision.version} is live in {environment.name}."
-    messages.success(request, message)
-    return subject.redirect_to_live(integration, environment)
 
 
 @allow_get_and_post
@@ -145,11 +202,10 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     permissions.require_releaser(by)
     before = releases.get_in_force(integration, environment)
     assert before is not None
+    typed = SeenReleaseForm.read(request)
     if request.method == "POST":
-        reason = request.POST.get("reason", "")
-        seen = parse_number(request.POST.get("seen", ""))
         try:
-            new_release = releases.roll_back(target, by=by, reason=reason, seen_release=seen)
+            new_release = releases.roll_back(target, by=by, reason=typed["reason"], seen_release=typed["seen"])
         except DomainError as error:
             problem, status = error, get_status(error)
         else:
@@ -164,7 +220,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         "target": target,
         "before": before,
         "scheduled": waiting.select_related("revision").first(),
-        "reason": request.POST.get("reason", ""),
+        "reason": typed["reason"],
         "problem": problem,
         **_build_diff_context(compare_releases(old, new)),
     }
@@ -222,14 +278,14 @@ def _get_release(integration: Integration, environment: Environment, text: str) 
     return numbered_release
 
 
-def _parse_plan(posted: Any) -> rollouts.Plan:
+def _parse_plan(typed: FormData) -> rollouts.Plan:
     """Read the plan of a rollout. A value that isn't a number is refused as out of range."""
-    values = {name: parse_number(posted.get(name, "").strip()) for name in rollouts.RANGES}
+    values = {name: parse_number((typed[name] or "").strip()) for name in rollouts.RANGES}
     return rollouts.Plan(**{name: -1 if value is None else value for name, value in values.items()})
 
 
-def _parse_due_at(posted: Any) -> datetime:
+def _parse_due_at(text: str) -> datetime:
     try:
-        return datetime.fromisoformat(posted.get("due_at", "")).replace(tzinfo=UTC)
+        return datetime.fromisoformat(text).replace(tzinfo=UTC)
     except ValueError:
         raise Invalid([Problem("due_at", "is not a date and time", "Choose a day and a time, in UTC.")]) from None

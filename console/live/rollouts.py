@@ -5,11 +5,12 @@ from http import HTTPStatus
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_POST, require_safe
 from django_htmx.http import HttpResponseClientRefresh
 
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
+from console.forms.action_forms import NoteForm
 from console.integration import subject
 from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
@@ -20,31 +21,54 @@ from registry.services.live import rollouts
 from registry.support.errors import DomainError
 
 
-@require_http_methods(["GET", "HEAD", "POST"])
+@require_safe
 def rollout(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Show the page, or for htmx only the progress. When the rollout has ended, htmx reloads the page."""
-    current_rollout = get_object_or_404(Rollout.objects.with_related(), integration__slug=slug, pk=key)
-    if request.htmx.target == "progress":
-        if not current_rollout.is_running:
-            return HttpResponseClientRefresh()
-        return render(request, "console/live/rollout_progress.html", {"rollout": current_rollout})
+    current_rollout = _get_rollout(slug, key)
+    if request.htmx.target != "progress":
+        return _render_page(request, slug, current_rollout)
+    if not current_rollout.is_running:
+        return HttpResponseClientRefresh()
+    return render(request, "console/live/rollout_progress.html", {"rollout": current_rollout})
+
+
+@require_POST
+def complete(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    current_rollout = _get_rollout(slug, key)
+    try:
+        rollouts.complete(current_rollout, by=get_user(request), **NoteForm.read(request))
+    except DomainError as error:
+        return _render_page(request, slug, current_rollout, error)
+    return _confirm(request, slug, current_rollout, current_rollout.revision.version)
+
+
+@require_POST
+def roll_back(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    current_rollout = _get_rollout(slug, key)
+    try:
+        rollouts.roll_back(current_rollout, by=get_user(request), **NoteForm.read(request))
+    except DomainError as error:
+        return _render_page(request, slug, current_rollout, error)
+    return _confirm(request, slug, current_rollout, current_rollout.release.revision.version)
+
+
+def _get_rollout(slug: str, key: int) -> Rollout:
+    return get_object_or_404(Rollout.objects.with_related(), integration__slug=slug, pk=key)
+
+
+def _confirm(request: PageRequest, slug: str, ended_rollout: Rollout, version: str) -> HttpResponse:
+    messages.success(request, f"{ended_rollout.environment.name} serves {version} to all instances.")
+    return redirect("rollout", slug, ended_rollout.pk)
+
+
+def _render_page(
+    request: PageRequest, slug: str, current_rollout: Rollout, refusal: DomainError | None = None
+) -> HttpResponse:
     by = get_user(request)
     status = HTTPStatus.OK
     problems: list[Problem] = []
-    if request.method == "POST":
-        is_completed = request.POST.get("act") == "complete"
-        try:
-            (rollouts.complete if is_completed else rollouts.roll_back)(
-                current_rollout, by=by, note=request.POST.get("note", "")
-            )
-        except DomainError as error:
-            problems, status = list_problems(error), get_status(error)
-        else:
-            served_revision = current_rollout.revision if is_completed else current_rollout.release.revision
-            messages.success(
-                request, f"{current_rollout.environment.name} serves {served_revision.version} to all instances."
-            )
-            return redirect("rollout", slug, key)
+    if refusal:
+        problems, status = list_problems(refusal), get_status(refusal)
     changes = compare_releases(
         current_rollout.release, Release(environment=current_rollout.environment, revision=current_rollout.revision)
     )
@@ -53,7 +77,7 @@ def rollout(request: PageRequest, slug: str, key: int) -> HttpResponse:
         "difference": changes,
         "comparison": changes.comparison,
         "problems": {problem.path: problem for problem in problems},
-        "note": request.POST.get("note", ""),
+        "note": NoteForm.read(request)["note"],
         "may_complete": permissions.may_release(by),
         "may_roll_back": permissions.may_stop_rollout(by),
     }

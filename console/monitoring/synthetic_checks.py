@@ -7,13 +7,14 @@ from django.contrib import messages
 from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import redirect
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
 from console.forms import form_pages
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.models import Integration
 from registry.services.monitoring import synthetic_checks
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105
@@ -65,25 +66,14 @@ class CheckForm(forms.Form):
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
-    """Start the check of a contract in one environment, change what it requests, or stop it."""
-    by = get_user(request)
-    integration = subject.find(slug)
-    permissions.require_check_keeper(by, integration)
-    if integration.in_force is None:
-        raise Http404("No version is approved yet.")
-    target = synthetic_checks.find(integration, environment, contract)
-    if target is None:
-        raise Http404("The approved version has no such contract in this environment.")
+    """Start the check of a contract in one environment, or change what it requests."""
+    integration, target = _find_target(request, slug, environment, contract)
     place = f"{contract} in {target.environment.name}"
-    checks_url = reverse("integration", args=[slug], query={"show": "checks"}, fragment="checks")
+    checks_url = _build_checks_url(slug)
 
     def submit(fields: form_pages.FormData) -> HttpResponse:
-        if request.POST.get("act") == "stop" and target.check:
-            synthetic_checks.stop(target.check, by=by)
-            messages.success(request, f"The check of {place} is stopped.")
-        else:
-            synthetic_checks.start(integration, target.environment, contract, **fields, by=by)
-            messages.success(request, f"{place} is checked within a minute.")
+        synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
+        messages.success(request, f"{place} is checked within a minute.")
         return redirect(checks_url)
 
     address = f"Address: {target.request.url}" if target.request else target.why_not
@@ -95,3 +85,29 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     }
     form_class = partial(CheckForm, target=target, slug=slug)
     return form_pages.handle(request, form_pages.TEMPLATE, form_class, submit, lambda: context)
+
+
+@require_POST
+def stop(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
+    _, target = _find_target(request, slug, environment, contract)
+    if target.check:
+        synthetic_checks.stop(target.check, by=get_user(request))
+    messages.success(request, f"The check of {contract} in {target.environment.name} is stopped.")
+    return redirect(_build_checks_url(slug))
+
+
+def _find_target(
+    request: PageRequest, slug: str, environment: str, contract: str
+) -> tuple[Integration, synthetic_checks.CheckTarget]:
+    integration = subject.find(slug)
+    permissions.require_check_keeper(get_user(request), integration)
+    if integration.in_force is None:
+        raise Http404("No version is approved yet.")
+    target = synthetic_checks.find(integration, environment, contract)
+    if target is None:
+        raise Http404("The approved version has no such contract in this environment.")
+    return integration, target
+
+
+def _build_checks_url(slug: str) -> str:
+    return reverse("integration", args=[slug], query={"show": "checks"}, fragment="checks")

@@ -10,7 +10,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.forms.numbers import parse_number
+from console.forms.action_forms import ActionForm, FlagField, NumberListField
 from console.inbox.action_rows import NEWS, ActionRow
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
@@ -21,6 +21,14 @@ from registry.services.notifications import notices as notice_service
 MAX_COUNT = 99
 STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
+
+
+class ReadNoticesForm(ActionForm):
+    notice = NumberListField()
+
+
+class MailForm(ActionForm):
+    wants_mail = FlagField()
 
 
 def describe(notice: Notice) -> ActionRow:
@@ -39,7 +47,7 @@ def notices(request: PageRequest) -> HttpResponse:
     """Mark some or all notices as read. They are listed in the inbox."""
     if request.method != "POST":
         return redirect(reverse("home", query={"show": "earlier"}))
-    keys = [int(key) for key in request.POST.getlist("notice") if parse_number(key)]
+    keys = ReadNoticesForm.read(request)["notice"]
     notice_service.mark_read(get_user(request), keys or None)
     return redirect("home")
 
@@ -71,7 +79,7 @@ def unread_count(request: PageRequest) -> HttpResponse:
 @require_POST
 def set_mail(request: PageRequest) -> HttpResponse:
     """Turn notices by e-mail on or off."""
-    wants_mail = "wants_mail" in request.POST
+    wants_mail = MailForm.read(request)["wants_mail"]
     preferences.choose_mail(get_user(request), wants_mail=wants_mail)
     messages.success(request, "Notices are also sent by e-mail." if wants_mail else "Notices are shown here only.")
     return redirect("account")

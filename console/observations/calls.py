@@ -5,9 +5,10 @@ from typing import Any
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, TextField
 from console.forms.numbers import parse_number
 from console.lists.listings import clean_param
 from console.observations.actions import NEXT_COMPARISON
@@ -29,14 +30,22 @@ MEASURES: dict[Measure, str] = {
 }
 
 
-@require_http_methods(["GET", "HEAD", "POST"])
-def calls(request: PageRequest) -> HttpResponse:
-    """A POST request says that one of the names is not the system that it was taken for."""
-    by = get_user(request)
-    if name := request.POST.get("separate"):
-        name_rules.separate(name, by=by)
+class SeparationForm(ActionForm):
+    separate = TextField()
+
+
+@require_POST
+def separate(request: PageRequest) -> HttpResponse:
+    """Say that a name is not the system that it was taken for."""
+    if name := SeparationForm.read(request)["separate"]:
+        name_rules.separate(name, by=get_user(request))
         messages.success(request, f"{name} is listed by itself from now on. {NEXT_COMPARISON}")
-        return redirect("observed-names")
+    return redirect("observed-names")
+
+
+@require_safe
+def calls(request: PageRequest) -> HttpResponse:
+    by = get_user(request)
     environment = get_object_or_404(Environment, pk=parse_number(request.GET.get("environment", "")) or 0)
     pair = {side: clean_param(request.GET.get(side, ""), max_length=300) for side in ("consumer", "provider")}
     entries = list(

@@ -6,6 +6,7 @@ from django import forms
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
+from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
 from console.forms import form_pages
@@ -78,11 +79,6 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
     permissions.require_telemetry_editor(by)
     place = get_object_or_404(Environment, slug=environment)
     server = TelemetryServer.objects.filter(environment=place).first()
-    if "disconnect" in request.POST:
-        if server:
-            servers.disconnect(server, by=by)
-        messages.success(request, f"{place.name} is no longer observed.")
-        return redirect("connections")
 
     def build_form(posted: QueryDict | None) -> ServerForm:
         form = ServerForm(posted, initial={name: getattr(server, name) for name in SETTINGS} if server else None)
@@ -103,3 +99,14 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
     template = "console/observations/connect.html"
     context = {"environment": place, "server": server}
     return form_pages.handle(request, template, build_form, submit, lambda: context, catch=Invalid)
+
+
+@require_POST
+def disconnect(request: PageRequest, environment: str) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_telemetry_editor(by)
+    place = get_object_or_404(Environment, slug=environment)
+    if server := TelemetryServer.objects.filter(environment=place).first():
+        servers.disconnect(server, by=by)
+    messages.success(request, f"{place.name} is no longer observed.")
+    return redirect("connections")

@@ -13,6 +13,7 @@ from django.views.decorators.http import require_http_methods
 from console.accounts import single_sign_on
 from console.current_user import get_user
 from console.error_pages import get_status
+from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import documents
@@ -44,13 +45,19 @@ class Row:
         return [finding["message"] for finding in self.review.findings if finding["severity"] == "warning"]
 
 
+class SignaturesForm(ActionForm):
+    chosen = TextListField()
+    password = TextField()
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def sign_adopted(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     confirmation = single_sign_on.take_confirmation(request)
     if confirmation is None and request.method != "POST":
         return _render_page(request)
-    chosen = confirmation.form["chosen"] if confirmation else " ".join(request.POST.getlist("chosen"))
+    typed = SignaturesForm.read(request)
+    chosen = confirmation.form["chosen"] if confirmation else " ".join(typed["chosen"])
     if confirmation is None and single_sign_on.is_needed_to_sign(by):
         return single_sign_on.confirm(request, {"chosen": chosen})
     choices = [signing.Choice(int(key), Role(role), *seen) for key, role, *seen in _CHOICE.findall(chosen)]
@@ -58,7 +65,7 @@ def sign_adopted(request: PageRequest) -> HttpResponse:
         signed_count, refusals = signing.sign_all(
             choices[: signing.MAX_AT_ONCE],
             by=by,
-            password=request.POST.get("password", ""),
+            password=typed["password"],
             identity=confirmation.identity if confirmation else None,
         )
     except DomainError as error:

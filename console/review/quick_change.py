@@ -1,12 +1,14 @@
 """The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft."""
 
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 from urllib.parse import parse_qsl
 
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.accounts import single_sign_on
 from console.comparisons.comparison import Comparison
@@ -31,22 +33,41 @@ from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TARGET_PARAMS = ("environment", "contract", "operation", "override")
+Action = Callable[[PageRequest, Integration, PolicyForm], HttpResponse]
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def change(request: PageRequest, slug: str) -> HttpResponse:
-    """Show the form, preview what is typed, or send it."""
-    confirmation = single_sign_on.take_confirmation(request)
-    query = {name: clean_param(request.GET.get(name, "")) for name in TARGET_PARAMS}
-    # After a new sign-in, the address has lost its query.
-    params = confirmation.form if confirmation else request.POST.dict() | query
+    """Show the form, or submit and sign what is typed."""
+    if confirmation := single_sign_on.take_confirmation(request):
+        # After a new sign-in, the address has lost its query.
+        return _send(request, slug, confirmation.form, partial(_submit_and_sign, identity=confirmation.identity))
+    return _send(request, slug, _read_params(request), _submit_and_sign)
+
+
+@require_POST
+def preview_change(request: PageRequest, slug: str) -> HttpResponse:
+    params = _read_params(request)
     # The button of a repair asks for a preview with its values.
-    params = params | dict(parse_qsl(params.get("preview", "")))
+    params |= dict(parse_qsl(params.get("preview", "")))
+    return _render_page(request, *_load_form(request, slug, params))
+
+
+@require_POST
+def add_to_draft(request: PageRequest, slug: str) -> HttpResponse:
+    return _send(request, slug, _read_params(request), _save_in_draft)
+
+
+def _read_params(request: PageRequest) -> dict[str, Any]:
+    return request.POST.dict() | {name: clean_param(request.GET.get(name, "")) for name in TARGET_PARAMS}
+
+
+def _send(request: PageRequest, slug: str, params: dict[str, Any], action: Action) -> HttpResponse:
     integration, form = _load_form(request, slug, params)
-    if "etag" not in params or "preview" in params:
+    if "etag" not in params:
         return _render_page(request, integration, form)
     try:
-        return _send(request, integration, form, confirmation.identity if confirmation else None)
+        return action(request, integration, form)
     except DomainError as error:
         refusal = error
     integration, form = _load_form(request, slug, params)
@@ -76,19 +97,29 @@ def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple
     return integration, PolicyForm.build(record, environment, params, params).start_from(patch)
 
 
-def _send(request: PageRequest, integration: Integration, form: PolicyForm, identity: Identity | None) -> HttpResponse:
-    by = get_user(request)
-    posted = dict(form.posted)
-    password = posted.pop("password", "")
-    current = subject.get_revision(integration, "")
-    revisions.require_fresh(current, posted["etag"])
+def _require_change(current: Revision, form: PolicyForm) -> DesignRecord:
+    revisions.require_fresh(current, form.posted["etag"])
     record = _patch(current, form)
     if record == current.record:
         raise Invalid([UNCHANGED])
-    if "add" in posted:
-        revisions.save(current, documents.dump(record), by=by, if_match=posted["etag"])
-        messages.success(request, f"Added to draft {current.version}. It goes live when the draft is approved.")
-        return redirect("design", integration.slug)
+    return record
+
+
+def _save_in_draft(request: PageRequest, integration: Integration, form: PolicyForm) -> HttpResponse:
+    current = subject.get_revision(integration, "")
+    record = _require_change(current, form)
+    revisions.save(current, documents.dump(record), by=get_user(request), if_match=form.posted["etag"])
+    messages.success(request, f"Added to draft {current.version}. It goes live when the draft is approved.")
+    return redirect("design", integration.slug)
+
+
+def _submit_and_sign(
+    request: PageRequest, integration: Integration, form: PolicyForm, identity: Identity | None = None
+) -> HttpResponse:
+    by = get_user(request)
+    posted = dict(form.posted)
+    password = posted.pop("password", "")
+    record = _require_change(subject.get_revision(integration, ""), form)
     if identity is None and single_sign_on.is_needed_to_sign(by):
         return single_sign_on.confirm(request, posted)
     seen = quick_changes.Seen(

@@ -1,17 +1,22 @@
 """The page of a review."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial, wraps
+from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
+from console.error_pages import get_status
+from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
-from console.requests import PageRequest
+from console.requests import PageRequest, View
 from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
 from registry.access import permissions
@@ -34,7 +39,7 @@ from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
-from registry.support.errors import DomainError, Invalid, NotAllowed
+from registry.support.errors import DomainError, Invalid
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +76,14 @@ class RoleStatus:
         return max(self.required - len(self.valid), 0)
 
 
-@require_http_methods(["GET", "HEAD", "POST"])
+class AnswerForm(ActionForm):
+    act = TextField()
+    """The button, beside which the page shows the words again."""
+    review = TextField()
+    words = TextField()
+
+
+@require_safe
 def review(request: PageRequest, slug: str) -> HttpResponse:
     """Show the open review, or the latest one, or the one for `?version=`."""
     integration = subject.find(slug)
@@ -81,8 +93,6 @@ def review(request: PageRequest, slug: str) -> HttpResponse:
     if "on" in request.GET:
         return redirect(reverse("comment-form", args=[slug], query={"on": request.GET["on"]}))
     selected_round = _find_round(rounds, request.GET.get("version", ""), request.GET.get("round", ""))
-    if request.method == "POST":
-        return _end_review(request, integration, rounds, selected_round)
     return _render_review_page(request, integration, rounds, selected_round)
 
 
@@ -100,39 +110,51 @@ def _find_round(rounds: list[Review], version: str, number: str) -> Review:
     raise Http404(f"no review of version {version}")
 
 
-def _end_review(
-    request: PageRequest, integration: Integration, rounds: list[Review], selected_round: Review
-) -> HttpResponse:
-    """Request changes, or withdraw or restart the review. The form names the round that it applies to."""
-    by = get_user(request)
-    action = request.POST.get("act", "")
-    text = request.POST.get("words", "")
-    target = next((candidate for candidate in rounds if str(candidate.pk) == request.POST.get("review")), None)
-    if target is None or action not in ("request-changes", "withdraw", "restart"):
-        notice = "The form was incomplete. Nothing was changed. Try again."
-        return _render_review_page(request, integration, rounds, selected_round, notice=notice, status=400)
-    try:
-        if action == "withdraw":
-            reviews.withdraw(target, by=by, reason=text)
-        elif action == "restart":
-            reviews.restart(target, by=by, reason=text)
-        else:
-            reviews.request_changes(target, by=by, comment=text)
-    except Invalid as invalid:
-        return _render_review_page(
-            request, integration, rounds, selected_round, problem=invalid.problems[0], status=400
-        )
-    except DomainError as error:
-        status = 403 if isinstance(error, NotAllowed) else 409
-        fresh = list(select_rounds(integration))
-        notice = f"{error.message} {error.fix}"
-        return _render_review_page(request, integration, fresh, fresh[0], notice=notice, status=status)
-    if action == "restart":
-        messages.info(request, "Restarted under the current rules. Signatures given so far can be carried over.")
-        return redirect("review", integration.slug)
-    outcome = "Withdrawn" if action == "withdraw" else "Returned"
-    messages.info(request, f"{outcome}. The version is a draft again. Signatures given so far are void.")
-    return redirect("review", integration.slug)
+def _answer(action: Callable[[Review, str, Person], str]) -> View:
+    """Give an action the round that the form names. It returns its message, and its refusal is shown on the page."""
+
+    @require_POST
+    @wraps(action)
+    def view(request: PageRequest, slug: str) -> HttpResponse:
+        integration = subject.find(slug)
+        rounds = list(select_rounds(integration))
+        if not rounds:
+            return redirect("changes", slug)
+        selected_round = _find_round(rounds, request.GET.get("version", ""), request.GET.get("round", ""))
+        render_page = partial(_render_review_page, request, integration)
+        typed = AnswerForm.read(request)
+        target = next((candidate for candidate in rounds if str(candidate.pk) == typed["review"]), None)
+        if target is None:
+            notice = "The form was incomplete. Nothing was changed. Try again."
+            return render_page(rounds, selected_round, notice=notice, status=HTTPStatus.BAD_REQUEST)
+        try:
+            messages.info(request, action(target, typed["words"], get_user(request)))
+        except Invalid as invalid:
+            return render_page(rounds, selected_round, problem=invalid.problems[0], status=get_status(invalid))
+        except DomainError as error:
+            fresh = list(select_rounds(integration))
+            return render_page(fresh, fresh[0], notice=f"{error.message} {error.fix}", status=get_status(error))
+        return redirect("review", slug)
+
+    return view
+
+
+@_answer
+def request_changes(target: Review, words: str, by: Person) -> str:
+    reviews.request_changes(target, by=by, comment=words)
+    return "Returned. The version is a draft again. Signatures given so far are void."
+
+
+@_answer
+def withdraw(target: Review, words: str, by: Person) -> str:
+    reviews.withdraw(target, by=by, reason=words)
+    return "Withdrawn. The version is a draft again. Signatures given so far are void."
+
+
+@_answer
+def restart(target: Review, words: str, by: Person) -> str:
+    reviews.restart(target, by=by, reason=words)
+    return "Restarted under the current rules. Signatures given so far can be carried over."
 
 
 def _render_review_page(
@@ -146,6 +168,7 @@ def _render_review_page(
     status: int = 200,
 ) -> HttpResponse:
     by = get_user(request)
+    typed = AnswerForm.read(request)
     record = selected_round.record
     selected_round.integration = selected_round.revision.integration = integration
     base = selected_round.revision.based_on
@@ -164,8 +187,8 @@ def _render_review_page(
         "viewed": viewed.get_sections(selected_round, by=by),
         "base": base,
         "earlier": earlier,
-        "act": request.POST.get("act", ""),
-        "words": request.POST.get("words", ""),
+        "act": typed["act"],
+        "words": typed["words"],
         "notice": notice,
         "problem": problem,
         "consumers": consumers.find_visible(selected_round.revision, record, verdict)

@@ -11,6 +11,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.accounts import single_sign_on
 from console.comparisons.comparison import Comparison
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, ReasonForm, TextField
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.requests import PageRequest
@@ -24,7 +25,22 @@ from registry.services.live.forecasts import forecast_approval
 from registry.services.review import reviews
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
-FORM_FIELDS = ("review", "seen", "forecast", "resolve_own")
+
+class SignatureForm(ActionForm):
+    """What is signed. These values are kept during a single sign-on, so the password is not among them."""
+
+    review = TextField()
+    seen = TextField()
+    forecast = TextField()
+    resolve_own = TextField()
+
+
+class PasswordForm(ActionForm):
+    password = TextField()
+
+
+class WithdrawalForm(ReasonForm):
+    review = TextField()
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -42,10 +58,11 @@ def carry(request: PageRequest, slug: str, role: str) -> HttpResponse:
 @require_POST
 def withdraw(request: PageRequest, slug: str) -> HttpResponse:
     """Take the user's own signature back."""
-    review = _find_review(subject.find(slug), request.POST.get("review", ""))
+    typed = WithdrawalForm.read(request)
+    review = _find_review(subject.find(slug), typed["review"])
     if review is None:
         raise Http404("nothing is under review")
-    reviews.withdraw_signature(review, by=get_user(request), reason=request.POST.get("reason", ""))
+    reviews.withdraw_signature(review, by=get_user(request), reason=typed["reason"])
     messages.success(request, "Your signature is withdrawn. You can sign again, or request changes.")
     return redirect("review", slug)
 
@@ -55,7 +72,7 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
         raise Http404(role)
     integration = subject.find(slug)
     confirmation = single_sign_on.take_confirmation(request)
-    form = confirmation.form if confirmation else {name: request.POST.get(name, "") for name in FORM_FIELDS}
+    form = confirmation.form if confirmation else SignatureForm.read(request)
     is_sent = confirmation is not None or request.method == "POST"
     review = _find_review(integration, form["review"])
     if review is None:
@@ -104,7 +121,7 @@ def _sign(
     identity: Identity | None = None,
 ) -> HttpResponse:
     by = get_user(request)
-    password = request.POST.get("password", "")
+    password = PasswordForm.read(request)["password"]
     seen = form["seen"]
     resolve_own = bool(form.get("resolve_own"))
     try:

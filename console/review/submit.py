@@ -9,13 +9,15 @@ from django.shortcuts import redirect, render
 from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils.http import urlencode
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console.accounts import single_sign_on
 from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
 from console.document.links import build_field_url
 from console.document.nodes import Node
+from console.forms.action_forms import EtagForm, FlagField, TextField
+from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff import compare
@@ -23,6 +25,7 @@ from registry.design.record import addresses
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import (
     Integration,
+    Person,
     Review,
     Revision,
     Role,
@@ -35,27 +38,50 @@ from registry.services.signers import list_signers
 from registry.support.errors import DomainError, Invalid, Stale
 
 
+class SubmissionForm(EtagForm):
+    change_note = TextField(default=None)
+    justification = TextField()
+    dispute = TextField()
+    keeps_defaults = FlagField()
+    meaning = TextField()
+    password = TextField(default=None)
+    """None if the form has no such control, because the author signs with single sign-on."""
+
+    def clean(self) -> FormData:
+        return self.cleaned_data | {"justifications": self.collect_prefixed("why:")}
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def submit(request: PageRequest, slug: str) -> HttpResponse:
     """Show the changes, findings and signers of a draft, and submit it for review with the author's signature."""
+    return _handle(request, slug, signs=True)
+
+
+@require_POST
+def submit_unsigned(request: PageRequest, slug: str) -> HttpResponse:
+    return _handle(request, slug, signs=False)
+
+
+def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
     integration, draft = load_draft(request, slug)
     if draft is None or not draft.may_change:
         return render_no_draft(request, integration)
     if request.method != "POST":
         return _render_submit_page(request, integration, draft)
-    justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
+    typed = SubmissionForm.read(request)
     try:
-        _check_password(request, draft)
-        if draft.defaults and "keeps_defaults" not in request.POST:
+        if signs:
+            _check_password(typed["password"], draft, get_user(request))
+        if draft.defaults and not typed["keeps_defaults"]:
             raise Invalid([Problem("keeps_defaults", "is not ticked")])
         review = submitting.submit(
             draft,
             by=get_user(request),
-            if_match=request.POST.get("etag", ""),
-            change_note=request.POST.get("change_note", ""),
-            justifications=justifications,
-            justification=request.POST.get("justification", ""),
-            dispute=request.POST.get("dispute", ""),
+            if_match=typed["etag"],
+            change_note=typed["change_note"] or "",
+            justifications=typed["justifications"],
+            justification=typed["justification"],
+            dispute=typed["dispute"],
         )
     except Invalid as invalid:
         notice = "Not submitted. Missing information is marked below."
@@ -71,7 +97,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
     other_signers = list_signers(review, review.minimums)[1:]
     names = ", ".join(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
     message = f"Submitted. Waiting for signatures: {names}." if names else "Submitted."
-    if _wants_to_sign(request, review):
+    if signs and _has_confirmed(typed, review):
         messages.success(request, message)
         # The browser sends the same form to the page that signs, which knows every way to confirm a signature.
         return redirect("sign", slug, Role.AUTHOR.value, preserve_request=True)
@@ -79,18 +105,15 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
     return redirect("review", slug)
 
 
-def _check_password(request: PageRequest, draft: Revision) -> None:
+def _check_password(password: str | None, draft: Revision, by: Person) -> None:
     """Refuse a wrong password before anyone is asked to review."""
-    by, password = get_user(request), request.POST.get("password", "")
-    if password and "later" not in request.POST and not single_sign_on.is_needed_to_sign(by):
+    if password and not single_sign_on.is_needed_to_sign(by):
         reviews.confirm_signer(by, password, None, signed=draft, role=Role.AUTHOR)
 
 
-def _wants_to_sign(request: PageRequest, review: Review) -> bool:
+def _has_confirmed(typed: FormData, review: Review) -> bool:
     """Whether the author confirmed the statement that the review asks for. The rules may have changed meanwhile."""
-    if "later" in request.POST:
-        return False
-    return request.POST.get("meaning") == review.get_meaning(Role.AUTHOR) and request.POST.get("password") != ""
+    return bool(typed["meaning"] == review.get_meaning(Role.AUTHOR) and typed["password"] != "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +138,7 @@ def _render_submit_page(
     *,
     status: int = 200,
 ) -> HttpResponse:
+    typed = SubmissionForm.read(request)
     by_path = {problem.path: problem for problem in problems or []}
     findings = revisions.list_findings(draft)
     justifications = readiness.load_last_justifications(integration, findings)
@@ -122,7 +146,7 @@ def _render_submit_page(
     questions = []
     for number, finding in enumerate(findings):
         last_text = justifications.get(finding.key, "")
-        text = request.POST.get(f"why:{finding.key}", last_text)
+        text = typed["justifications"].get(finding.key, last_text)
         place, url = root.find_nearest(finding.path).block_path, build_field_url(integration, finding.path)
         is_carried_over = bool(text) and text == last_text
         questions.append(Question(finding, number, place, url, text, by_path.get(finding.key), is_carried_over))
@@ -130,6 +154,8 @@ def _render_submit_page(
         severity: [question for question in questions if question.finding.severity == severity] for severity in Severity
     }
     base = integration.in_force
+    if typed["change_note"] is None:
+        typed["change_note"] = draft.change_note or ("" if base else "The first version.")
     verdict = verdicts.judge_draft(base, draft)
     author = get_user(request)
     requirement = requirements.decide_requirement(base, draft, author)
@@ -144,9 +170,10 @@ def _render_submit_page(
         "defaults_problem": by_path.get("keeps_defaults"),
         "title": "Sign and approve" if preview.is_alone else "Submit for review",
         "needs_justifications": requirements.needs_justifications(requirement),
-        "justification": request.POST.get("justification", ""),
+        "justification": typed["justification"],
         "justification_problem": by_path.get("justification"),
-        "change_note": request.POST.get("change_note", draft.change_note or ("" if base else "The first version.")),
+        "change_note": typed["change_note"],
+        "keeps_defaults": typed["keeps_defaults"],
         "note_problem": by_path.get("change_note"),
         # The page scrolls to the first missing answer.
         "first_missing": next(
@@ -158,7 +185,7 @@ def _render_submit_page(
         "verdict": verdict,
         "forecast": forecast_approval(integration, draft.record),
         "consumers": consumers.find_visible(draft, draft.record, verdict),
-        "dispute": request.POST.get("dispute", ""),
+        "dispute": typed["dispute"],
         "dispute_problem": by_path.get("dispute"),
         "impact": across.compute_impact(draft, base.record if base else None, draft.record),
         "base": base,

@@ -1,5 +1,7 @@
 """Comments on the newest version, in *Design* and in its review. A script gets only the comments of one block back."""
 
+from collections.abc import Callable
+from functools import wraps
 from typing import Any
 
 from django.contrib import messages
@@ -15,21 +17,49 @@ from console.document.nodes import Node
 from console.document.pasting import to_control_text
 from console.document.version_sheet import VersionSheet
 from console.document.wording import format_value
-from console.forms.numbers import parse_number
+from console.forms.action_forms import ActionForm, FlagField, NumberField, TextField
+from console.forms.form_pages import FormData
 from console.integration import discussion, subject
-from console.requests import PageRequest
+from console.requests import PageRequest, View
 from console.templatetags.signing import render_own_points
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
-from registry.models import Comment, Revision, Thread
+from registry.models import Comment, Person, Revision, Thread
 from registry.services.review import pending, proposals, threads, viewed
 from registry.support.errors import Conflict, DomainError, Invalid
 
 
+class PageForm(ActionForm):
+    page = TextField()
+
+
+class CommentForm(ActionForm):
+    path = TextField()
+    text = TextField()
+    value = TextField(default=None)
+    current = TextField(default=None)
+    propose = FlagField()
+
+
+class ReplyForm(ActionForm):
+    text = TextField()
+
+
+class RemovalForm(ActionForm):
+    remove = NumberField(default=0)
+
+
+class ViewedForm(ActionForm):
+    review = NumberField(default=0)
+    section = TextField()
+    viewed = TextField()
+
+
 def _load_sheet(request: PageRequest, slug: str) -> VersionSheet:
     sheet = page.load_newest(request, slug)
-    sheet.page = "design" if request.POST.get("page", request.GET.get("page")) == "design" else "review"
+    origin = PageForm.read(request)["page"] or request.GET.get("page")
+    sheet.page = "design" if origin == "design" else "review"
     return sheet
 
 
@@ -59,31 +89,39 @@ def _build_form_context(sheet: VersionSheet, path: str) -> dict[str, Any]:
         "node": node,
         "subjects": subjects,
         "current": current,
-        "typed": sheet.request.POST,
+        "typed": {name: text for name, text in CommentForm.read(sheet.request).items() if text is not None},
     }
 
 
 @require_POST
 def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start a thread, with a comment, a suggested value, or both."""
-    sheet = _load_sheet(request, slug)
-    revision, path, text = sheet.version.revision, request.POST.get("path", ""), request.POST.get("text", "")
+    sheet, typed = _load_sheet(request, slug), CommentForm.read(request)
+    revision, path = sheet.version.revision, typed["path"]
     try:
-        suggestion = _read_suggestion(sheet, path)
-        if "later" in request.POST:
-            pending.add(revision, path=path, text=text, proposal=suggestion, by=sheet.user)
-            return _respond(sheet, path)
-        new_thread = threads.open_thread(revision, path=path, text=text, proposal=suggestion, by=sheet.user)
+        suggestion = _read_suggestion(sheet, typed)
+        new_thread = threads.open_thread(revision, path=path, text=typed["text"], proposal=suggestion, by=sheet.user)
     except DomainError as error:
         return _refuse(sheet, error, path)
     return _respond(sheet, path, f"thread-{new_thread.pk}")
 
 
-def _read_suggestion(sheet: VersionSheet, path: str) -> Any:
+@require_POST
+def begin_later(request: PageRequest, slug: str) -> HttpResponse:
+    """Collect the comment, to send it with the others."""
+    sheet, typed = _load_sheet(request, slug), CommentForm.read(request)
+    revision, path = sheet.version.revision, typed["path"]
+    try:
+        pending.add(revision, path=path, text=typed["text"], proposal=_read_suggestion(sheet, typed), by=sheet.user)
+    except DomainError as error:
+        return _refuse(sheet, error, path)
+    return _respond(sheet, path)
+
+
+def _read_suggestion(sheet: VersionSheet, comment: FormData) -> Any:
     """The control begins with the current value. Changing it suggests another, and emptying it suggests none."""
-    post = sheet.request.POST
-    typed = post.get("value", "").strip()
-    if typed == post.get("current", "").strip() and "propose" not in post:
+    path, typed = comment["path"], (comment["value"] or "").strip()
+    if typed == (comment["current"] or "").strip() and not comment["propose"]:
         return threads.MISSING
     node = Node.from_record(sheet.record).find_nearest(path)
     if not node.is_value or node.pointer != path:
@@ -96,21 +134,36 @@ def _read_suggestion(sheet: VersionSheet, path: str) -> Any:
     return None if node.stored == () else documents.dump(node.stored)
 
 
-@require_POST
-def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Reply to a thread or resolve it."""
-    target = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
-    sheet, text = _load_sheet(request, slug), request.POST.get("text", "")
-    try:
-        if "resolve" in request.POST:
-            threads.resolve(target, by=sheet.user, text=text)
-        elif "later" in request.POST:
-            pending.add(target.revision, thread=target, text=text, by=sheet.user)
-        else:
-            threads.reply(target, text=text, by=sheet.user)
-    except DomainError as error:
-        return _refuse(sheet, error, target.path, reply_to=target)
-    return _respond(sheet, target.path, f"thread-{target.pk}")
+def _thread_action(action: Callable[[Thread, str, Person], None]) -> View:
+    """Give an action the thread and the typed text, and answer with the comments of its block."""
+
+    @require_POST
+    @wraps(action)
+    def view(request: PageRequest, slug: str, key: int) -> HttpResponse:
+        thread = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
+        sheet = _load_sheet(request, slug)
+        try:
+            action(thread, ReplyForm.read(request)["text"], sheet.user)
+        except DomainError as error:
+            return _refuse(sheet, error, thread.path, reply_to=thread)
+        return _respond(sheet, thread.path, f"thread-{thread.pk}")
+
+    return view
+
+
+@_thread_action
+def reply(thread: Thread, text: str, by: Person) -> None:
+    threads.reply(thread, text=text, by=by)
+
+
+@_thread_action
+def reply_later(thread: Thread, text: str, by: Person) -> None:
+    pending.add(thread.revision, thread=thread, text=text, by=by)
+
+
+@_thread_action
+def resolve(thread: Thread, text: str, by: Person) -> None:
+    threads.resolve(thread, text=text, by=by)
 
 
 def _respond(sheet: VersionSheet, path: str, anchor: str = "") -> HttpResponse:
@@ -139,14 +192,21 @@ def _refuse(sheet: VersionSheet, error: DomainError, path: str, reply_to: Thread
 
 
 @require_POST
-def comments(request: PageRequest, slug: str) -> HttpResponse:
-    """Send the collected comments, or delete one of them."""
+def send_collected(request: PageRequest, slug: str) -> HttpResponse:
     sheet = _load_sheet(request, slug)
     try:
-        if key := request.POST.get("remove", ""):
-            pending.remove(parse_number(key) or 0, by=sheet.user)
-        elif count := pending.send(sheet.version.revision, by=sheet.user):
+        if count := pending.send(sheet.version.revision, by=sheet.user):
             messages.success(request, f"{format_count(count, 'comment')} sent.")
+    except DomainError as error:
+        messages.error(request, discussion.describe_error(error))
+    return _go_back(sheet)
+
+
+@require_POST
+def delete_collected(request: PageRequest, slug: str) -> HttpResponse:
+    sheet = _load_sheet(request, slug)
+    try:
+        pending.remove(RemovalForm.read(request)["remove"], by=sheet.user)
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
     return _go_back(sheet)
@@ -155,27 +215,29 @@ def comments(request: PageRequest, slug: str) -> HttpResponse:
 @require_POST
 def mark_viewed(request: PageRequest, slug: str) -> HttpResponse:
     """Mark a section of the open review as viewed or not viewed."""
-    integration = subject.find(slug)
-    key = request.POST.get("review", "")
-    matching_reviews = integration.reviews.filter(pk=parse_number(key) or 0)
-    section = request.POST.get("section", "")
-    viewed.mark(
-        get_object_or_404(matching_reviews), section, is_viewed=request.POST.get("viewed") == "1", by=get_user(request)
-    )
+    typed = ViewedForm.read(request)
+    review = get_object_or_404(subject.find(slug).reviews, pk=typed["review"])
+    section = typed["section"]
+    viewed.mark(review, section, is_viewed=typed["viewed"] == "1", by=get_user(request))
     return redirect(f"{reverse('review', args=[slug])}#{section}")
 
 
 @require_POST
-def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Apply or decline a suggested value."""
-    queryset = Comment.objects.select_related("thread", "by")
-    comment = get_object_or_404(queryset, pk=key, thread__revision__integration__slug=slug)
-    sheet = _load_sheet(request, slug)
+def decline_suggestion(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    comment, sheet = _get_comment(slug, key), _load_sheet(request, slug)
     try:
-        if "decline" in request.POST:
-            proposals.decline(comment, by=sheet.user)
-            messages.info(request, f"Declined. {comment.by.name} is notified.")
-        elif proposals.accept(comment, by=sheet.user):
+        proposals.decline(comment, by=sheet.user)
+        messages.info(request, f"Declined. {comment.by.name} is notified.")
+    except DomainError as error:
+        messages.error(request, discussion.describe_error(error))
+    return _go_back(sheet)
+
+
+@require_POST
+def apply_suggestion(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    comment, sheet = _get_comment(slug, key), _load_sheet(request, slug)
+    try:
+        if proposals.accept(comment, by=sheet.user):
             messages.success(request, "Applied. A new round has started. Unaffected signatures can be carried over.")
         elif sheet.version.state == Revision.State.IN_REVIEW:
             messages.info(request, "Applied. The version is a draft again: check it, then submit it.")
@@ -185,3 +247,8 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
     return _go_back(sheet)
+
+
+def _get_comment(slug: str, key: int) -> Comment:
+    queryset = Comment.objects.select_related("thread", "by")
+    return get_object_or_404(queryset, pk=key, thread__revision__integration__slug=slug)

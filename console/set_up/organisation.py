@@ -116,13 +116,23 @@ def set_logo(request: PageRequest) -> HttpResponse:
     if organisation.needs_set_up():
         return redirect("set-up")
     try:
-        upload = None if "remove" in request.POST else read_upload(request) or ("The logo", b"")
-        organisation.set_logo(upload, by=by)
+        organisation.set_logo(read_upload(request) or ("The logo", b""), by=by)
     except Invalid as error:
         problem = error.problems[0]
         messages.error(request, f"{problem.path} {problem.message}. {problem.fix}")
     else:
-        messages.success(request, "The logo is saved." if upload else "The logo is removed.")
+        messages.success(request, "The logo is saved.")
+    return redirect("organisation")
+
+
+@require_POST
+def remove_logo(request: PageRequest) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_organisation_editor(by)
+    if organisation.needs_set_up():
+        return redirect("set-up")
+    organisation.set_logo(None, by=by)
+    messages.success(request, "The logo is removed.")
     return redirect("organisation")
 
 

@@ -7,10 +7,12 @@ from django.forms import model_to_dict
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
+from django.views.decorators.http import require_POST
 
 from console.accounts.session import get_next_page
 from console.authoring import rule_guides
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, RulesForm
 from registry.access import permissions
@@ -19,10 +21,12 @@ from registry.services import requirements
 from registry.services.set_up import organisation
 
 
+class KeywordForm(ActionForm):
+    keyword = TextField()
+
+
 def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | None = None) -> HttpResponse:
     """List the approval rules by weight, highest first, and the requirement that applies if no rule matches."""
-    if "set_rules" in request.POST and periods_form is None:
-        return _set_rules(request)
     current = Organisation.objects.first() or Organisation()
     mode = ReviewMode(current.review_mode)
     may_manage = permissions.may_manage_approval_rules(get_user(request))
@@ -43,12 +47,15 @@ def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | N
     return render(request, "console/set_up/reviews.html", context, status=status)
 
 
-def _set_rules(request: PageRequest) -> HttpResponse:
+@require_POST
+def set_rules(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     permissions.require_organisation_editor(by)
     if organisation.needs_set_up():
         return redirect("set-up")
-    organisation.set_rules(**{name: name in request.POST for name in RulesForm.base_fields}, by=by)
+    form = RulesForm(request.POST)
+    form.full_clean()
+    organisation.set_rules(**form.cleaned_data, by=by)
     messages.success(request, "Saved. This applies to drafts and new reviews.")
     return redirect("approval-rules")
 
@@ -69,18 +76,27 @@ def set_review_periods(request: PageRequest) -> HttpResponse:
 
 
 def mark_keyword(request: PageRequest) -> HttpResponse:
-    """Ask whether a keyword of a verdict is only documentation, or take the mark back."""
+    """Ask whether a keyword of a verdict is only documentation."""
+    return _handle_keyword(request, is_documentation=True)
+
+
+@require_POST
+def unmark_keyword(request: PageRequest) -> HttpResponse:
+    return _handle_keyword(request, is_documentation=False)
+
+
+def _handle_keyword(request: PageRequest, *, is_documentation: bool) -> HttpResponse:
     by = get_user(request)
     permissions.require_organisation_editor(by)
     if organisation.needs_set_up():
         return redirect("set-up")
-    keyword = request.POST.get("keyword") or request.GET.get("keyword")
+    keyword = KeywordForm.read(request)["keyword"] or request.GET.get("keyword")
     next_page = get_next_page(request, default="approval-rules")
     if not keyword:
         return redirect(next_page)
     if request.method != "POST":
         return render(request, "console/set_up/mark_keyword.html", {"keyword": keyword, "next": next_page})
-    organisation.mark_keyword(keyword, is_documentation="unmark" not in request.POST, by=by)
+    organisation.mark_keyword(keyword, is_documentation=is_documentation, by=by)
     messages.success(request, "Saved. This applies to drafts and new reviews.")
     return redirect(next_page)
 

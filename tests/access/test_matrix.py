@@ -7,12 +7,14 @@ from pathlib import Path
 
 import pytest
 from django.test import Client
+from django.urls import resolve
 
 from registry.models import Event, Person
 from registry.services.accounts import tokens
 from server.access import PERSONAL_ROUTES
 from tests import landscape
 from tests.access import company
+from tests.console.browsing import list_buttons
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 HEAD, *ROWS = (line.split() for line in Path(__file__).with_name("matrix.txt").read_text().splitlines())
@@ -112,7 +114,11 @@ def collect_write_statuses(client, url):
         return {
             client.generic(method, url, "{}", "application/json").status_code for method in ("POST", "PUT", "DELETE")
         }
-    return {client.post(url).status_code}
+    forms = list_buttons(resolve(url.partition("?")[0]).func)
+    without_button = {client.post(url).status_code}
+    if not forms:
+        return without_button
+    return {client.post(url, form).status_code for form in forms} | (without_button - {400})
 
 
 def test_an_external_user_with_every_role_writes_nothing_foreign():

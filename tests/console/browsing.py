@@ -7,6 +7,7 @@ from typing import Any
 
 from django.test import Client
 
+from console import buttons
 from registry.models import Person
 
 
@@ -15,6 +16,15 @@ def browse(person: Person) -> Client:
     client = Client()
     client.force_login(person)
     return client
+
+
+def list_buttons(view: Any) -> list[dict[str, str]]:
+    """Return what a browser sends for each button of a view that has several actions."""
+    dispatcher = getattr(view, "__wrapped__", view)
+    if not isinstance(dispatcher, buttons.Buttons):
+        return []
+    pairs = [button.partition("=") for button in dispatcher.actions]
+    return [{name: value or "1"} for name, _, value in pairs if name]
 
 
 class _FormParser(HTMLParser):
@@ -86,4 +96,5 @@ def text(page: Any) -> str:
 def markup(page: Any) -> str:
     """Return the HTML of a page as one line, without the white space that its templates' layout adds to tags."""
     html = " ".join(page.content.decode().split()).replace(" >", ">")
+    html = re.sub(r"(<a\b[^>]*>) ", r"\1", html).replace(" </a>", "</a>")
     return re.sub(r" ?(</?(?:td|th|dd|dt|p|li)\b[^>]*>) ?", r"\1", html)

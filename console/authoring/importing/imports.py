@@ -12,7 +12,7 @@ from django.db import transaction
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods, require_safe
+from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
@@ -21,6 +21,7 @@ from console.authoring.importing.import_preview import Answers, FileLines, Previ
 from console.comparisons.comparison import Comparison
 from console.current_user import get_user
 from console.document.links import build_field_url
+from console.forms.action_forms import ActionForm, EtagForm, TextField
 from console.forms.form_pages import Link
 from console.forms.numbers import parse_number
 from console.forms.uploads import read_upload
@@ -62,10 +63,16 @@ class UploadResult:
     """The number and text of a few lines, and whether the problem is in that line."""
 
 
+class PasteForm(ActionForm):
+    text = TextField()
+    format = TextField()
+
+
 def receive_upload(request: PageRequest) -> UploadResult:
     """Store the uploaded file or the pasted text."""
-    text = request.POST.get("text", "").replace("\r\n", "\n")
-    file_format = request.POST.get("format", "")
+    typed = PasteForm.read(request)
+    text = typed["text"].replace("\r\n", "\n")
+    file_format = typed["format"]
     filename, content = "", b""
     try:
         filename, content = read_upload(request) or ("", text.encode("utf-8", "surrogatepass"))
@@ -97,6 +104,12 @@ def _build_excerpt(message: str, lines: list[str]) -> Iterator[tuple[int, str, b
 def new(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Preview a new integration made from a file, and ask for what the file does not contain."""
     return _preview_or_save(request, upload, None, reverse("integration-new"))
+
+
+@require_POST
+def create(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
+    """Create an integration from the previewed file."""
+    return _preview_or_save(request, upload, None, reverse("integration-new"), saves=True)
 
 
 def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
@@ -183,6 +196,15 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
     return _preview_or_save(request, upload, draft, reverse("import", args=[slug]))
 
 
+@require_POST
+def save_into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpResponse:
+    """Save the previewed changes in the draft."""
+    integration, draft = load_draft(request, slug)
+    if draft is None:
+        return render_no_draft(request, integration)
+    return _preview_or_save(request, upload, draft, reverse("import", args=[slug]), saves=True)
+
+
 def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> HttpResponse:
     """Save the import like any edit. Nothing is saved if the draft changed after the preview."""
     changes = preview.changes
@@ -191,7 +213,7 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
     try:
         with transaction.atomic():
             _store_references(preview, by=by)
-            etag, defaults = request.POST.get("etag", ""), preview.default_addresses
+            etag, defaults = EtagForm.read(request)["etag"], preview.default_addresses
             revisions.save(draft, preview.document, by=by, if_match=etag, source=preview.source, new_defaults=defaults)
             were_saved = [descriptions.save(draft, description, by=by) for description in preview.descriptions]
     except Conflict as error:
@@ -215,7 +237,9 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
 # --- the pages --------------------------------------------------------------------------------------------------------
 
 
-def _preview_or_save(request: PageRequest, key: uuid.UUID, draft: Revision | None, retry_url: str) -> HttpResponse:
+def _preview_or_save(
+    request: PageRequest, key: uuid.UUID, draft: Revision | None, retry_url: str, *, saves: bool = False
+) -> HttpResponse:
     upload = _find_upload(request, key)
     if upload is None:
         return render_expired(request, retry_url)
@@ -225,7 +249,7 @@ def _preview_or_save(request: PageRequest, key: uuid.UUID, draft: Revision | Non
     except Invalid as error:
         return _render_page(request, upload, answers or Answers(format=upload.format), draft, problems=error.problems)
     # When htmx refreshes the preview, it also sends the last pressed button.
-    if "create" not in request.POST or request.htmx:
+    if not saves or request.htmx:
         return _render_preview(request, preview, draft)
     if preview.contradictions or "" in preview.answers.spellings:
         return _render_preview(request, preview, draft, notice=CONTRADICTED if preview.contradictions else UNNAMED)

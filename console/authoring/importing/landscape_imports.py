@@ -8,7 +8,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing.imports import render_expired
+from console.authoring.importing.imports import PasteForm, render_expired
 from console.current_user import get_user
 from console.forms.uploads import read_upload
 from console.requests import PageRequest
@@ -25,7 +25,7 @@ def choose(request: PageRequest) -> HttpResponse:
     permissions.require_landscape_importer(by)
     if request.method != "POST":
         return render(request, CHOOSE_TEMPLATE)
-    text = request.POST.get("text", "")
+    text = PasteForm.read(request)["text"]
     try:
         filename, content = read_upload(request) or (uploads.PASTED, text.encode(errors="replace"))
         landscape_imports.build_plan(content, filename, by=by)

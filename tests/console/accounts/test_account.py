@@ -34,7 +34,7 @@ def test_signing_in_never_leads_to_another_site(client: Client, ann: Person) -> 
 )
 def test_failed_sign_in_shows_an_error(client: Client, ann: Person, name: str, password: str) -> None:
     response = client.post("/sign-in/", {"username": name, "password": password})
-    assert response.status_code == 200
+    assert response.status_code == 400
     page = response.content.decode()
     assert "Wrong username or password" in page or "This field is required" in page
 

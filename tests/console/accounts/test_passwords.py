@@ -45,7 +45,7 @@ def test_password_change_ends_other_sessions_and_notifies_the_user(ann):
         )
     this_session.post("/account/security/password/", {"password": "ann", **NEW_PASSWORD_FORM})
     assert (is_signed_in(this_session), is_signed_in(other_session)) == (True, False)
-    assert [sign_in(Client(), "ann", password).status_code for password in ("ann", NEW_PASSWORD)] == [200, 302]
+    assert [sign_in(Client(), "ann", password).status_code for password in ("ann", NEW_PASSWORD)] == [400, 302]
     outbox.deliver()
     assert [message.to for message in mail.outbox] == [[ann.email]]
 

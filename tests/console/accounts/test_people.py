@@ -104,7 +104,7 @@ def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
     script = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='CI', person=ann, by=ann)[1]}"})
     assert script.get("/api/v1/integrations").status_code == 200
     browse(ada).post(f"/people/{ann.pk}/active/")
-    assert (script.get("/api/v1/integrations").status_code, sign_in(Client(), "ann").status_code) == (401, 200)
+    assert (script.get("/api/v1/integrations").status_code, sign_in(Client(), "ann").status_code) == (401, 400)
     browse(ada).post(f"/people/{ann.pk}/active/", {"reactivate": "1"})
     assert not is_signed_in(client)
     assert sign_in(client, "ann").status_code == 302
@@ -116,7 +116,7 @@ def test_a_new_invitation_replaces_all_ways_to_sign_in(client, ada, ann):
     for _ in range(2):
         browse(ada).post(f"/people/{ann.pk}/invite/")
         invitation_links.append(get_mailed_link())
-    assert sign_in(client, "ann").status_code == 200
+    assert sign_in(client, "ann").status_code == 400
     assert [Client().post(link, NEW_PASSWORD_FORM).status_code for link in invitation_links] == [410, 302]
     assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/"
 

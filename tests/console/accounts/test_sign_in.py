@@ -46,7 +46,7 @@ def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, an
 )
 def test_guessing_is_blocked_with_the_time_to_wait(client, ann, zoe, limit, name, address):
     for number in range(limit):
-        assert sign_in(client, name.format(number), "wrong", REMOTE_ADDR=address.format(number)).status_code == 200
+        assert sign_in(client, name.format(number), "wrong", REMOTE_ADDR=address.format(number)).status_code == 400
     before = count_failures("blocked")
     response = sign_in(client, "ann", REMOTE_ADDR=address.format(99))
     assert response.status_code == 429
@@ -172,7 +172,7 @@ def test_queries_of_the_sign_in_pages(client, ann):
 @pytest.mark.parametrize("name", ["Ann", "ann", "ANN", " ann ", "ann.lee@example.com", "Ann.Lee@EXAMPLE.com"])
 def test_the_username_and_the_address_sign_in_in_any_letter_case(client, ann, name):
     Person.objects.filter(pk=ann.pk).update(username="Ann", email="Ann.Lee@example.com")
-    assert sign_in(client, name, "ANN").status_code == 200
+    assert sign_in(client, name, "ANN").status_code == 400
     sign_in(client, name, "ann")
     assert client.session["_auth_user_id"] == str(ann.pk)
 
@@ -194,7 +194,7 @@ def test_a_username_wins_over_the_address_of_another_account(ann, zoe):
 
 def test_all_spellings_share_one_limit_which_a_reset_lifts(client, ann):
     for name in ("ann", "ANN", "aNn", ann.email, ann.email.upper()) * 2:
-        assert sign_in(client, name, "wrong").status_code == 200
+        assert sign_in(client, name, "wrong").status_code == 400
     assert sign_in(client, "Ann", "ann").status_code == 429
     Client().post(links.RESET.build_url(ann), NEW_PASSWORD_FORM)
     assert sign_in(client, ann.email, NEW_PASSWORD).status_code == 302

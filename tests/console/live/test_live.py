@@ -247,7 +247,7 @@ def test_on_call_override_is_shown_on_every_page(
     client.post(f"{LIVE}overrides/{override.pk}/", {"act": "end", "note": "Back"})
     override.refresh_from_db()
     assert override.end_note == "Back"
-    assert client.post(f"{LIVE}overrides/{override.pk}/", {"act": "review"}).status_code == 409
+    assert client.post(f"{LIVE}overrides/{override.pk}/", {"act": "review"}).status_code == 403
     assert "and needs a review" in text(browse(zoe).get(LIVE))
     response = browse(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
     assert "Override reviewed" in text(response)

@@ -36,7 +36,7 @@ def test_scripts_start_and_stop_checks(approved: Integration, client_for, ada: P
     assert body["outages"] == []
     assert client_for(ann).put(CHECK_URL, {}, content_type="application/json").status_code == 403
     response = client.put(CHECK_URL, {}, content_type="application/json")
-    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (400, "path")
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "path")
     started = client.put(CHECK_URL, {"path": "/payments/1"}, content_type="application/json")
     assert started.json()["is_running"]
     assert started.json()["url"] == "https://payments.example.com/v1/payments/1"
@@ -51,4 +51,4 @@ def test_scripts_start_and_stop_checks(approved: Integration, client_for, ada: P
 @pytest.mark.parametrize("place", ["nowhere/payments-api", "production/unknown"])
 def test_an_unknown_place_is_not_found_or_invalid(approved: Integration, client_for, ada: Person, place: str) -> None:  # noqa: F811
     response = client_for(ada).put(f"{API}/{place}", {"path": "/x"}, content_type="application/json")
-    assert response.status_code in (404, 400)
+    assert response.status_code in (404, 422)

@@ -203,7 +203,7 @@ def test_the_api_lists_by_traffic(observed, ann):
     assert [(entry["consumer"], entry["calls_per_minute"]) for entry in page["items"]] == [("cron", 900)]
     assert [entry["provider"] for entry in browser.get(page["next"]).json()["items"]] == [MARKUP]
     assert [environment["state"] for environment in page["telemetry"]] == ["not_connected", "not_connected", "working"]
-    assert browser.get("/api/v1/observations?state=agrees").status_code == 400
+    assert browser.get("/api/v1/observations?state=agrees").status_code == 422
 
 
 @pytest.mark.slow

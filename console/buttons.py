@@ -1,0 +1,178 @@
+"""Leads a form to the view of its button, where several actions share one address. No view makes that choice itself.
+
+An action has an address of its own, unless it can answer with its page: the page's links, its other forms and a
+reload need the page's address.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from http import HTTPStatus
+
+from django.http import HttpResponseBase, QueryDict
+
+from console.accounts import account, people
+from console.authoring import followed_sources, labels, lifecycle, lists, new_integration, yaml_editor
+from console.authoring.importing import imports
+from console.catalog import custom_fields
+from console.dead_letters import (
+    brokers,
+    conventions,
+    destinations,
+    first_look,
+    grouping,
+    letter,
+    letter_actions,
+    letters,
+    redrive_actions,
+    redrives,
+    retry_dialog,
+)
+from console.document import block_views
+from console.document.actions import ROW_ACTIONS
+from console.error_pages import render_error
+from console.live import overrides, releases, rollouts
+from console.monitoring import synthetic_checks
+from console.observations import actions as observation_actions
+from console.observations import calls, telemetry
+from console.requests import PageRequest, View
+from console.review import quick_change, review, submit, threads
+from console.set_up import invitation, organisation, reviews
+
+ANY_OTHER = ""
+
+
+@dataclass(frozen=True, eq=False)
+class Buttons:
+    """A view that passes a POST request to the first of `actions` that matches, and any other request to `page`."""
+
+    page: View
+    actions: Mapping[str, View]
+    """By the name of a button, or by `name=value`. A value may go on after a colon, as in `act=delete:topics.1`."""
+
+    def __call__(self, request: PageRequest, **arguments: object) -> HttpResponseBase:
+        if request.method != "POST":
+            return self.page(request, **arguments)
+        for button, action in self.actions.items():
+            if _is_pressed(button, request.POST):
+                return action(request, **arguments)
+        response = self.page(request, **arguments)
+        if response.status_code == HTTPStatus.METHOD_NOT_ALLOWED:
+            # The page has no action of its own, so the form lacks its button.
+            return render_error(request, HTTPStatus.BAD_REQUEST)
+        return response
+
+
+def _is_pressed(button: str, posted: QueryDict) -> bool:
+    name, _, value = button.partition("=")
+    if value:
+        return posted.get(name, "").partition(":")[0] == value
+    return button == ANY_OTHER or name in posted
+
+
+# Actions that can answer with their page.
+INVITATION = Buttons(
+    invitation.accept, {"sso": invitation.accept_with_single_sign_on, "repeated": invitation.set_password}
+)
+NEW_INTEGRATION = Buttons(new_integration.new, {"bring": new_integration.bring_file})
+IMPORT_NEW = Buttons(imports.new, {"create": imports.create})
+IMPORT_INTO_DRAFT = Buttons(imports.into_draft, {"create": imports.save_into_draft})
+LABELS = Buttons(labels.label, {"act=tag": labels.tag, "act=untag": labels.untag, "act=owner": labels.set_owner})
+YAML = Buttons(yaml_editor.edit_yaml, {"clash": yaml_editor.resolve_conflict, "check": yaml_editor.check})
+BLOCK = Buttons(
+    block_views.save_block,
+    {
+        "act=done": block_views.finish_block,
+        "act=catalog": block_views.add_to_catalog,
+        "act=add": block_views.add_row,
+        "act=paste": block_views.paste_rows,
+        "act=undo": block_views.undo,
+        "act=schema": block_views.derive_schema,
+        "act=example": block_views.derive_example,
+        **{f"act={verb}": block_views.build_rearranging_view(verb) for verb in ROW_ACTIONS},
+    },
+)
+SUBMIT = Buttons(submit.submit, {"later": submit.submit_unsigned})
+REVIEW = Buttons(
+    review.review,
+    {"act=request-changes": review.request_changes, "act=withdraw": review.withdraw, "act=restart": review.restart},
+)
+NEW_THREAD = Buttons(threads.begin, {"later": threads.begin_later})
+THREAD = Buttons(threads.reply, {"resolve": threads.resolve, "later": threads.reply_later})
+RELEASE = Buttons(
+    releases.release,
+    {"when=gradually": releases.start_rollout, "when=later": releases.schedule, ANY_OTHER: releases.release_now},
+)
+ROLLOUT = Buttons(rollouts.rollout, {"act=complete": rollouts.complete, ANY_OTHER: rollouts.roll_back})
+QUICK_CHANGE = Buttons(quick_change.change, {"preview": quick_change.preview_change, "add": quick_change.add_to_draft})
+NEW_OVERRIDE = Buttons(overrides.begin, {"preview": overrides.preview})
+OVERRIDE = Buttons(overrides.override, {"act=end": overrides.end, ANY_OTHER: overrides.review})
+BROKER = Buttons(brokers.edit, {"act=try": brokers.check_connection})
+QUEUES = Buttons(first_look.pick_queue, {"act=take_over": first_look.pick_and_take_over})
+CONVENTIONS = Buttons(conventions.edit, {"suggest": conventions.suggest, "preview": conventions.show_preview})
+LETTERS = Buttons(
+    letters.letter_list,
+    {
+        "act=redrive": letters.retry_selected,
+        "act=discard": letters.discard_selected,
+        **{f"act={name}": letters.build_change_view(name) for name in letters.ACTIONS},
+    },
+)
+LETTER = Buttons(
+    letter.letter,
+    {
+        "act=reveal": letter_actions.reveal,
+        "act=download": letter_actions.download,
+        "act=note": letter_actions.add_note,
+        "act=arrived": letter_actions.mark_delivered,
+        "act=lost": letter_actions.mark_not_delivered,
+        "act=retry": letter_actions.reopen_and_retry,
+        **{f"act={name}": letter_actions.build_change_view(name) for name in letters.ACTIONS},
+    },
+)
+RETRY = Buttons(retry_dialog.retry, {"act=send": retry_dialog.send})
+REDRIVE = Buttons(
+    redrives.redrive,
+    {
+        "act=start": redrive_actions.start,
+        "act=approve": redrive_actions.approve,
+        "act=pause": redrive_actions.pause,
+        "act=resume": redrive_actions.resume,
+        "act=skip_wait": redrive_actions.skip_wait,
+        "act=cancel": redrive_actions.cancel,
+        "act=change_rate": redrive_actions.change_rate,
+        "act=arrived": redrive_actions.mark_delivered,
+        "act=lost": redrive_actions.mark_not_delivered,
+        "act=all_arrived": redrive_actions.mark_all_delivered,
+        "act=all_lost": redrive_actions.mark_all_not_delivered,
+        "act=all_done": redrive_actions.mark_unknown_done,
+        "act=all_reopened": redrive_actions.reopen_unknown,
+    },
+)
+
+# Released addresses. Today's pages send these actions to their own.
+NEW_TOKEN = Buttons(account.issue_personal, {"kind=service": account.issue_service})
+PERSON_ACTIVE = Buttons(people.deactivate, {"reactivate": people.reactivate})
+APPROVAL_RULES = Buttons(reviews.reviews_and_checks, {"set_rules": reviews.set_rules})
+KEYWORD = Buttons(reviews.mark_keyword, {"unmark": reviews.unmark_keyword})
+LOGO = Buttons(organisation.set_logo, {"remove": organisation.remove_logo})
+CUSTOM_FIELD = Buttons(custom_fields.edit, {"delete": custom_fields.delete})
+LIST_VIEW = Buttons(lists.view, {"act=delete": lists.delete_view})
+LIST_COLUMNS = Buttons(lists.set_columns, {"usual": lists.reset_columns})
+FOLLOWED_SOURCE = Buttons(followed_sources.read_now, {"stop": followed_sources.unfollow})
+COMMENTS = Buttons(threads.send_collected, {"remove": threads.delete_collected})
+SUGGESTION = Buttons(threads.apply_suggestion, {"decline": threads.decline_suggestion})
+RETIRE = Buttons(lifecycle.retire, {"act=agree": lifecycle.agree_to_retire, "act=keep": lifecycle.decline_retirement})
+SYNTHETIC_CHECK = Buttons(synthetic_checks.edit, {"act=stop": synthetic_checks.stop})
+TELEMETRY = Buttons(telemetry.connect, {"disconnect": telemetry.disconnect})
+OBSERVATIONS = Buttons(
+    observation_actions.draft, {"ignore": observation_actions.ignore, "submit": observation_actions.draft_and_submit}
+)
+OBSERVED_CALLS = Buttons(calls.calls, {"separate": calls.separate})
+OBSERVED_NAME = Buttons(observation_actions.match_name, {"ignore": observation_actions.ignore_name})
+OBSERVED_NAMES = Buttons(observation_actions.names, {"undo": observation_actions.undo_name_rule})
+LOOK = Buttons(first_look.look, {"act=take_over": first_look.take_over})
+CAUSES = Buttons(grouping.regroup, {"act=merge": grouping.merge, "act=separate": grouping.separate})
+LETTER_SEARCH = Buttons(letters.search, {"act=continue": letters.continue_search, ANY_OTHER: letters.stop_search})
+DESTINATIONS = Buttons(
+    destinations.source_destinations, {"remove_alias": destinations.remove_alias, "remove": destinations.remove}
+)
