@@ -152,7 +152,9 @@ def _load_candidate(request: PageRequest, slug: str) -> Candidate:
     environment = _get_environment(request.GET.get("environment", ""))
     permissions.require_releaser(get_user(request))
     before = releases.get_in_force(integration, environment)
-    source = environment.promoted_from and releases.get_in_force(integration, environment.promoted_from)
+    source = None
+    if environment.promoted_from:
+        source = releases.get_in_force(integration, environment.promoted_from)
     revision = source.revision if source else integration.in_force
     if version := ReleaseForm.read(request)["version"] or request.GET.get("version", ""):
         revision = subject.get_revision(integration, version)
