@@ -9,7 +9,7 @@ VARIABLES: dict[str, str | tuple[str, str]] = {
     "APP_DATABASE_URL": "for `migrate`, `restore` and `grant_app_role`: what web processes and workers connect with",
     "FRONT_DATABASE_URL": "a replica from which the settings server reads live settings and tokens",
     "DATABASE_POOL_SIZE": "connections of each process; 0: one per thread. `serve` and `web` use `WEB_THREADS` + 2",
-    "PG_BIN": ("", "folder of PostgreSQL's programs, if `up`, `backup` and `restore` should use these"),
+    "PG_BIN": ("", "folder of PostgreSQL's programs for `up`. `backup` and `restore` look there first"),
     "REDIS_URL": ("required", "`redis://host:6379/0`, `rediss://…` or `unix:///path`"),
     "ALLOWED_HOSTS": ("required", "host names of the registry, separated by commas"),
     "CSRF_TRUSTED_ORIGINS": "other origins that may send forms, such as `https://registry.example.com`",
