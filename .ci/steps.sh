@@ -55,6 +55,7 @@ find_debian_package() {
     nginx) echo nginx-light ;;
     pdftotext) echo poppler-utils ;;
     pg_ctlcluster) echo postgresql ;;
+    systemd-analyze) echo systemd ;;
     tinyproxy) echo tinyproxy-bin ;;
     *) echo "$1" ;;
     esac

@@ -22,6 +22,8 @@ DEBIAN_PACKAGES = {
     "mvn": "maven",
     "node": "nodejs",
     "go": "golang",
+    "ip": "iproute2",
+    "systemd-analyze": "systemd",
     "taskset": "util-linux",
     "nginx": "nginx-light",
     "tinyproxy": "tinyproxy-bin",

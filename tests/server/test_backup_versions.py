@@ -43,8 +43,8 @@ class Version:
 
 @pytest.fixture(scope="module")
 def new():
-    with run_postgres(find_postgres_bin()) as server:
-        yield Version(find_postgres_bin(), server.url)
+    with run_postgres(find_postgres_bin()) as url:
+        yield Version(find_postgres_bin(), url)
 
 
 @pytest.fixture(scope="module")
@@ -52,8 +52,8 @@ def old(new):
     servers = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))
     if not servers:
         skip_without("postgresql")
-    with run_postgres(servers[0].parent) as server:
-        version = Version(servers[0].parent, server.url)
+    with run_postgres(servers[0].parent) as url:
+        version = Version(servers[0].parent, url)
         assert version.number < new.number
         yield version
 

@@ -94,6 +94,7 @@ LONG_GROUPS = {
         "tests/server/demo/",
         "tests/server/test_backup_versions.py",
         "tests/server/test_deploy_files.py",
+        "tests/server/test_init.py::test_systemd",
         "tests/server/test_pgbouncer.py",
         "tests/server/test_tracing.py",
         "tests/server/test_web_processes.py",

@@ -36,5 +36,5 @@ def _describe_token(token: Token) -> str:
 def _format_list(heading: str, entries: list[str]) -> list[str]:
     lines = [f"{heading}: {len(entries):,}", *(f"  {entry}" for entry in entries[:MAX_LISTED])]
     if len(entries) > MAX_LISTED:
-        lines.append(f"  and {len(entries) - MAX_LISTED:,} more, which the console lists under Settings")
+        lines.append(f"  and {len(entries) - MAX_LISTED:,} more")
     return lines
