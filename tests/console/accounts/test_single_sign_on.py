@@ -169,7 +169,7 @@ def test_users_connect_their_own_account_and_lose_its_password(provider, ann, zo
             sign_in_at_provider(get_redirect_url(client.post("/account/security/sso/", {"password": person.username})))
         )
     assert sign_in_with_sso().session["_auth_user_id"] == str(ann.pk)
-    assert [sign_in(Client(), name).status_code for name in ("ann", "zoe")] == [200, 302]
+    assert [sign_in(Client(), name).status_code for name in ("ann", "zoe")] == [400, 302]
 
 
 def test_an_invitation_can_be_accepted_without_any_group(provider, client, ada):

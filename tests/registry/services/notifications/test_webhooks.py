@@ -295,7 +295,7 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
     client.force_login(ada)
     chat, page = chats[0], reverse("webhook-edit", args=[chats[0].pk])
     assert "s3cret" not in f"{client.get(page).text} {list(Event.objects.values())} {list(Webhook.objects.values())}"
-    assert client.post(page, {"name": "New", "url": chat.url + "x", "kinds": chat.kinds}).status_code == 422
+    assert client.post(page, {"name": "New", "url": chat.url + "x", "kinds": chat.kinds}).status_code == 400
     client.post(page, {"name": "New", "url": chat.url, "kinds": chat.kinds, "format": "cloudevents"})
     assert Webhook.objects.values_list("format", "sealed_url").get(name="New") == ("slack", chat.sealed_url)
 
