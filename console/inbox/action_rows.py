@@ -28,6 +28,8 @@ class ActionRow:
     finding: Any = None
     """The finding whose places are linked below the text."""
     is_new: bool = False
+    begins_at_top: bool = False
+    """Whether the work begins at the top of its page, and not at a thread."""
 
     @property
     def is_outage(self) -> bool:

@@ -192,7 +192,7 @@ def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
     """Add the other task's text. A link to a thread is taken, except where the work begins at the top."""
     detail = f"{other.detail} " if "#thread" in other.url else ""
     url = first.url
-    if "#thread" in other.url and "#" not in url and first.action not in ("Sign", "Revise"):
+    if "#thread" in other.url and "#" not in url and not first.begins_at_top:
         url = other.url
     return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
 
@@ -270,6 +270,7 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
             f"{size}{verdict}. " + ": ".join(filter(None, (review.author, review.change_note))),
             reverse("review", args=[review.integration__slug]),
             "Sign",
+            begins_at_top=True,
         )
 
 
@@ -344,6 +345,7 @@ def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[ActionRow]:
                 "Changes were requested.",
                 reverse("review", args=[integration.slug]),
                 "Revise",
+                begins_at_top=True,
             )
 
 

@@ -64,8 +64,8 @@ def choose_teams(
     groups: dict[Role, list[dict[str, Any]]] = {role: side.list_main_group() for role, side in sides.items()}
     without_lead = []
     for role, side in sides.items():
-        for team, reason in side.list_further_teams():
-            if reason == REMOVED and not leads[team]:
+        for team, reason, is_removed in side.list_further_teams():
+            if is_removed and not leads[team]:
                 # A team that was dissolved must not block the change that replaces it.
                 without_lead.append(team)
             elif not groups[role] or not _is_represented(team, groups, leads):
@@ -101,13 +101,15 @@ class _Side:
         teams = sorted(staying - self.unnamed_owners.keys())
         return [{"teams": teams, "reason": ""}] if teams else []
 
-    def list_further_teams(self) -> Iterator[tuple[str, str]]:
-        """Yield each team that needs a signature of its own, and the reason."""
+    def list_further_teams(self) -> Iterator[tuple[str, str, bool]]:
+        """Yield each team that needs a signature of its own, the reason, and whether the change removes it."""
         for team, system in sorted(self.unnamed_owners.items()):
-            yield team, self.ownership.describe(system)
+            yield team, self.ownership.describe(system), False
         if self.old_teams:
-            yield from ((team, ADDED) for team in sorted(self.new_teams - self.old_teams - self.unnamed_owners.keys()))
-        yield from ((team, REMOVED) for team in sorted(self.old_teams - self.new_teams))
+            yield from (
+                (team, ADDED, False) for team in sorted(self.new_teams - self.old_teams - self.unnamed_owners.keys())
+            )
+        yield from ((team, REMOVED, True) for team in sorted(self.old_teams - self.new_teams))
 
 
 def _load_leads(teams: set[str], author: Person) -> defaultdict[str, set[int]]:

@@ -132,7 +132,7 @@ const typedForms = (() => {
   });
   document.addEventListener("reset", ({ target: form }) => isKept(form) && forget(form));
   document.addEventListener("click", ({ target }) => {
-    const form = target.closest("a")?.textContent.trim() === "Cancel" && target.closest("form");
+    const form = target.closest("a[data-discards]")?.closest("form");
     if (form && isKept(form)) forget(form);
   });
 

@@ -49,3 +49,15 @@ def test_no_template_splits_a_tag_inside_a_sentence():
     ]
 
     assert split_tags == []
+
+
+def test_each_cancel_link_discards_what_was_typed():
+    """static/js/typed.js knows such a link by its attribute."""
+    links = [
+        link
+        for path in (PROJECT / "templates").rglob("*.html")
+        for link in re.findall(r"<a\s([^>]*)>\s*Cancel\s*</a>", TEMPLATE_SYNTAX.sub("x", path.read_text()))
+    ]
+
+    assert links
+    assert [link for link in links if "data-discards" not in link] == []

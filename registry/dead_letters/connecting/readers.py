@@ -46,10 +46,8 @@ class Audience:
     """Why the broker didn't name the readers."""
     problem: str = ""
     """Why nothing can be sent now: the broker doesn't answer, or doesn't have the destination."""
-
-    @property
-    def is_missing(self) -> bool:
-        return self.problem.startswith(MISSING)
+    is_missing: bool = False
+    """Whether the problem is that the broker doesn't have the destination."""
 
 
 def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: bool) -> Audience:
@@ -58,7 +56,7 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: b
     try:
         listed_names = _fetch_readers(route, letters) if asks_broker else None
     except NoSuchPlace as error:
-        return Audience(problem=f"{MISSING} {truncate(str(error), 400)}")
+        return Audience(problem=f"{MISSING} {truncate(str(error), 400)}", is_missing=True)
     except Unreachable as error:
         return Audience(problem=truncate(str(error), 500))
     except BrokerError as error:

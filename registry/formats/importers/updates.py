@@ -23,11 +23,8 @@ class UpdateResult:
 
     document: Values
     conflicts: list[str] = field(default_factory=list)
-
-    @property
-    def overwritten(self) -> list[str]:
-        """The pointers of the edits that the description replaces."""
-        return [conflict.removesuffix(f": {REPLACED}.") for conflict in self.conflicts if REPLACED in conflict]
+    overwritten: list[str] = field(default_factory=list)
+    """The pointers of the edits that the description replaces."""
 
 
 def adapt_description(description: Description, guessed: Sides, sides: Sides, name: str = "") -> Description:
@@ -55,7 +52,7 @@ def apply_update(record: Values, old: Values, new: Values) -> UpdateResult:
     old_values, new_values = _drop_operation_policies(old), _drop_operation_policies(new)
     for section in SECTIONS:
         versions = record.get(section), old_values.get(section), new_values.get(section)
-        update.document[section] = _merge(*versions, (section,), update.conflicts)
+        update.document[section] = _merge(*versions, (section,), update)
     if contracts := update.document["contracts"]:
         update.document["contracts"] = [_update_policies(contract, record, old, new) for contract in contracts]
     return update
@@ -118,27 +115,29 @@ def undo_removal(record: Values, old: Values, approved: Values) -> Values:
     return restored
 
 
-def _merge(current: Any, old: Any, new: Any, path: tuple[str, ...], conflicts: list[str]) -> Any:
+def _merge(current: Any, old: Any, new: Any, path: tuple[str, ...], update: UpdateResult) -> Any:
     if new in (old, current):
         return current
     if current == old:
         return new
     if _is_items(current or new):
-        return _merge_items(current or [], old or [], new or [], path, conflicts)
+        return _merge_items(current or [], old or [], new or [], path, update)
     is_item = path[-1].startswith("[")
     pointer = ".".join(path).replace(".[", "[")
     if current is None and is_item:
-        conflicts.append(f"{pointer}: changed in the description, but is no longer in the record.")
+        update.conflicts.append(f"{pointer}: changed in the description, but is no longer in the record.")
         return None
     if isinstance(current or new, dict) and (new or not is_item):
         current, old, new = current or {}, old or {}, new or {}
         return {
-            key: _merge(current.get(key), old.get(key), new.get(key), (*path, key), conflicts) for key in current | new
+            key: _merge(current.get(key), old.get(key), new.get(key), (*path, key), update) for key in current | new
         }
     wins = not INTERFACE.isdisjoint(path) or is_item
     if path[-1] != "name":
         outcome = REPLACED if wins else "differs from the description, and is kept"
-        conflicts.append(f"{pointer}: {outcome}.")
+        update.conflicts.append(f"{pointer}: {outcome}.")
+        if wins:
+            update.overwritten.append(pointer)
     return new if wins and path[-1] != "name" else current
 
 
@@ -147,14 +146,14 @@ def _is_items(value: Any) -> bool:
 
 
 def _merge_items(
-    current: list[Values], old: list[Values], new: list[Values], path: tuple[str, ...], conflicts: list[str]
+    current: list[Values], old: list[Values], new: list[Values], path: tuple[str, ...], update: UpdateResult
 ) -> list[Values]:
     """Merge lists. An item that someone removed from the record stays removed."""
     versions = [_index_by_key(side) for side in (current, old, new)]
     merged = []
     for key in versions[0] | versions[2]:
         edited, before, after = (version.get(key) for version in versions)
-        merged.append(_merge(edited, before, after, (*path, f"[{_get_name(edited or after or {})}]"), conflicts))
+        merged.append(_merge(edited, before, after, (*path, f"[{_get_name(edited or after or {})}]"), update))
     return [entry for entry in merged if entry is not None]
 
 

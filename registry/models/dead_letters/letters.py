@@ -59,6 +59,10 @@ class DeadLetterGroup(models.Model):
             return qualified_name[1]
         return error_class or self.message or self.reason or "Unknown cause"
 
+    @property
+    def is_cause_unknown(self) -> bool:
+        return not (self.root_class or self.error_class or self.message or self.reason)
+
 
 class GroupHour(models.Model):
     """The number of messages of a group that failed in one hour, for trends.

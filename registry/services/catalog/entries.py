@@ -313,7 +313,7 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     environment_names = Environment.objects.order_by().values_list("slug", Value("environment"))
     field_subjects = CustomField.objects.order_by().values_list("subject", Value("field"))
     checklist = Organisation.objects.filter(requires_completeness=False).values_list("name", Value("checklist"))
-    only_blanks = Organisation.objects.filter(requires_details=False).values_list("name", Value("only blanks"))
+    only_blanks = Organisation.objects.filter(requires_details=False).values_list("name", Value("only_blanks"))
     names = list(team_names.union(environment_names, field_subjects, checklist, only_blanks))
     has_fields = (CustomField.Subject.INTEGRATION.value, "field") in names
     digests = [attachment.sha256 for attachment in record.attachments if attachment.sha256]
@@ -325,7 +325,7 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
         environments=frozenset(slug for slug, noun in names if noun == "environment"),
         measured_loads=measured_loads,
         requires_completeness=all(noun != "checklist" for _, noun in names),
-        requires_details=all(noun != "only blanks" for _, noun in names),
+        requires_details=all(noun != "only_blanks" for _, noun in names),
         house_rules=tuple(rule.parse() for rule in HouseRule.objects.all()),
         custom_fields=CustomField.load(CustomField.Subject.INTEGRATION) if has_fields else (),
         system_values={system: values for system, *_, values in rows},
