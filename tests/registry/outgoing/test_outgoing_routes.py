@@ -155,6 +155,6 @@ def test_mistakes_in_the_settings_name_the_variable():
     with pytest.raises(BadEnvironment, match="OUTGOING_CA_FILE"):
         outgoing.parse_authorities("/etc/ssl/company.pem")
     assert outgoing.parse_hosts("HOSTS", ["*.Example.com", "::1"], allows_networks=True) == ("example.com", "::1")
-    for entry in ("*", "10.0.0.1", "https://example.com"):
+    for entry in ("*", "10.0.0.1", "https://10.0.0.1", "example.com/path"):
         with pytest.raises(BadEnvironment, match="HOSTS"):
             outgoing.parse_hosts("HOSTS", [entry])

@@ -8,7 +8,7 @@ from urllib.parse import quote, unquote
 
 import pytest
 from django.http.request import split_domain_port, validate_host
-from kombu import Connection
+from kombu.connection import Connection
 from psycopg.conninfo import conninfo_to_dict
 from redis.connection import parse_url
 from urllib3.util import parse_url as parse_http_url
@@ -47,6 +47,7 @@ def read_mail(password):
 
 def read_proxy(password):
     proxy = parse_http_url(outgoing.validate_proxy(f"http://ann:{password}@db.example:3128"))
+    assert proxy.auth
     return proxy.host, unquote(proxy.auth.partition(":")[2])
 
 

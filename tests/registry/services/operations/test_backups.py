@@ -39,7 +39,8 @@ def test_backup_is_restored_into_another_database(approved, zoe, empty_database,
     assert backups.find_last_backup_time() is None
     call_command("backup", folder)
     made_at = folders.verify(folder / backups.DUMP, backups.KIND)["made_at"]
-    assert backups.find_last_backup_time().isoformat() == made_at
+    last_backup_time = backups.find_last_backup_time()
+    assert last_backup_time and last_backup_time.isoformat() == made_at
     with pytest.raises(CommandError, match="File exists"):
         call_command("backup", folder)
 
@@ -52,9 +53,8 @@ def test_backup_is_restored_into_another_database(approved, zoe, empty_database,
     assert "  in use (reg_" in process.stdout and "leaked" not in process.stdout
     assert f"\n  {zoe.username}\n" in process.stdout
     with psycopg.connect(empty_database) as restored:
-        assert (
-            made_at in restored.execute("SELECT data FROM registry_event WHERE kind = 'backup.restored'").fetchone()[0]
-        )
+        [(event_data,)] = restored.execute("SELECT data FROM registry_event WHERE kind = 'backup.restored'").fetchall()
+        assert made_at in event_data
         with pytest.raises(psycopg.IntegrityError), restored.transaction():
             restored.execute("DELETE FROM registry_event")
         restored.execute("SET ROLE registry_app")
@@ -78,7 +78,8 @@ def test_backup_is_restored_into_another_database(approved, zoe, empty_database,
     settings.PG_BIN = str(tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr(postgres_clients, "VERSIONED_FOLDERS", ())
-    assert "pg_dump was not found" in postgres_clients.describe_backup_client_problem()
+    client_problem = postgres_clients.describe_backup_client_problem()
+    assert client_problem and "pg_dump was not found" in client_problem
     with pytest.raises(CommandError, match="PG_BIN"):
         call_command("backup", tmp_path / "failed")
     assert not (tmp_path / "failed").exists()
