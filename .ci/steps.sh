@@ -50,6 +50,7 @@ find_debian_package() {
     case $1 in
     amtool) echo prometheus-alertmanager ;;
     go) echo golang ;;
+    ip) echo iproute2 ;;
     javac) echo default-jdk-headless ;;
     mvn) echo maven ;;
     nginx) echo nginx-light ;;
@@ -102,6 +103,16 @@ install_consumers() {
 install_keycloak() {
     install_from_debian javac mvn
     install_into tests/tools/keycloak/server "$(cksum <tests/tools/keycloak/install)" Keycloak tests/tools/keycloak/install
+}
+
+# A bare Debian 13, and a Python for its /usr/local. Together they stand in for the Dockerfile's base image.
+install_image_base() {
+    install_from_debian debootstrap
+    mkdir -p "$tools/image"
+    install_into "$tools/image/debian" trixie "Debian 13" \
+        debootstrap --variant=minbase --include=ca-certificates,netbase,tzdata trixie "$tools/image/debian"
+    install_into "$tools/image/python" "python=3.14 pip" "Python for the image" \
+        micromamba create -q -y -p "$tools/image/python" --relocate-prefix /usr/local -c conda-forge python=3.14 pip
 }
 
 # RabbitMQ 4 is part of the next Debian release.

@@ -73,6 +73,7 @@ LONG_GROUPS = {
         "tests/registry/formats/dialects/test_smallrye.py",
         "tests/registry/formats/exporters/test_mermaid.py",
     ),
+    "image": ("tests/image/",),
     "kills": (
         "tests/faults/test_live_settings.py",
         "tests/faults/test_races.py",
