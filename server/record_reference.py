@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from registry.design.record import DesignRecord
+from registry.design.record import DesignRecord, documents
+from registry.design.record.base import Part, Trait, list_fields_with
 
 PAGE = "docs/reference/record.md"
 INTRODUCTION = """\
@@ -18,15 +19,26 @@ TYPE_NAMES = {"string": "text", "integer": "whole number", "boolean": "`true` or
 def build_page() -> str:
     schema = DesignRecord.model_json_schema()
     parts = {"DesignRecord": schema} | dict(sorted(schema["$defs"].items()))
-    lines = [line for name, part in parts.items() for line in _describe_part(name, part)]
+    wording = dict(_list_wording(DesignRecord))
+    lines = [line for name, part in parts.items() for line in _describe_part(name, part, wording[name])]
     return INTRODUCTION + "\n".join(lines) + "\n"
 
 
-def _describe_part(name: str, part: dict[str, Any]) -> Iterator[str]:
+def _list_wording(part: type[Part]) -> Iterator[tuple[str, tuple[str, ...]]]:
+    yield part.__name__, list_fields_with(Trait.WORDING, part)
+    for info in part.model_fields.values():
+        if inner := documents.get_part_type(info.annotation):
+            yield from _list_wording(inner)
+
+
+def _describe_part(name: str, part: dict[str, Any], wording: tuple[str, ...]) -> Iterator[str]:
     yield f"\n## {name}\n{_flatten(part.get('description', ''))}\n"
     yield "| field | value | meaning |\n|---|---|---|"
     for field, schema in part["properties"].items():
-        yield f"| `{field}` | {_describe_value(schema)} | {_flatten(schema.get('description', ''))} |"
+        meaning = _flatten(schema.get("description", ""))
+        if field in wording:
+            meaning += " It counts as wording."
+        yield f"| `{field}` | {_describe_value(schema)} | {meaning} |"
 
 
 def _describe_value(schema: dict[str, Any]) -> str:

@@ -13,7 +13,8 @@ from console.document.compared_nodes import iter_changes
 from console.document.nodes import Node
 from console.document.sheet import Sheet
 from console.document.wording import format_value
-from registry.design.diff.wording import WORDING, list_links
+from registry.design.diff.wording import list_links
+from registry.design.record.base import Trait, list_fields_with
 
 MAX_TEXT_LENGTH = 120
 _RISKS = (
@@ -68,8 +69,14 @@ def name_place(node: Node, sheet: Sheet) -> str:
     return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
 
 
+def _is_wording(node: Node) -> bool:
+    if not (node.is_value and node.parent and node.parent.spec.inner):
+        return False
+    return node.spec.name in list_fields_with(Trait.WORDING, node.parent.spec.inner)
+
+
 def _classify(node: Node, sheet: Sheet) -> str:
-    if node.is_value and node.parent and node.spec.name in WORDING.get(node.parent.spec.inner, ()):
+    if _is_wording(node):
         old, new = marking.format_sides(node, sheet)
         return _WORDING if list_links(old) == list_links(new) else _LINKS
     return next((title for title, pattern in _RISKS if pattern.match(node.pattern)), _OTHER)

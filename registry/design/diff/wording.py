@@ -5,29 +5,9 @@ from typing import Any
 
 from ..note_markup import list_link_targets
 from ..record import DesignRecord
-from ..record.base import Part
-from ..record.consistency import Consistency
-from ..record.contracts import UNREAD_PROTOCOLS, Authentication, Column, Contract, ErrorRow, Operation, Parameter
-from ..record.notes import Note
-from ..record.overview import Overview
-from ..record.saga import SagaStep
-from ..record.testing import Scenario, TestEnvironment
+from ..record.base import Part, Trait, list_fields_with
+from ..record.contracts import UNREAD_PROTOCOLS
 
-WORDING: dict[type[Part], tuple[str, ...]] = {
-    Overview: ("purpose", "impact_if_down"),
-    Contract: ("fallback",),
-    Authentication: ("rotation_process",),
-    Operation: ("summary",),
-    Parameter: ("description",),
-    Column: ("description",),
-    ErrorRow: ("notes",),
-    Consistency: ("notes",),
-    SagaStep: ("notes",),
-    TestEnvironment: ("purpose",),
-    Scenario: ("how_verified",),
-    Note: ("text",),
-}
-"""The texts that no service, alert or verdict reads. Any other field, also a future one, is part of the design."""
 _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w.-]*\w", re.IGNORECASE)
 """An address that the console may show as text, but that readers copy, or that becomes a link in an export."""
 
@@ -46,7 +26,7 @@ def _drop_wording(node: Any) -> Any:
         return [_drop_wording(element) for element in node]
     if not isinstance(node, Part):
         return node
-    wording = WORDING.get(type(node), ())
+    wording = list_fields_with(Trait.WORDING, type(node))
     design = {name: _drop_wording(field) for name, field in node}
     for name in wording:
         design[name] = list_links(design[name] or "")

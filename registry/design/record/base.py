@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from enum import Enum, auto
 from functools import cache
 from typing import Annotated, Any, ClassVar
 from zoneinfo import available_timezones
@@ -28,6 +29,13 @@ UNITS = {
     "_per_second": "per second",
 }
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff]")
+
+
+class Trait(Enum):
+    """What the declaration of a field says beyond its JSON Schema."""
+
+    PLAIN = auto()
+    WORDING = auto()
 
 
 class Part(BaseModel):
@@ -75,13 +83,15 @@ def optional_field(
     title: str | None = None,
     example_of: str | None = None,
     protocol: str | None = None,
+    is_wording: bool = False,
 ) -> Any:
     """Declare an optional field. `unit` is only needed if the field's name doesn't end in one.
 
     `example_of` names the field with the schema of an example, `protocol` the only protocol to which the field applies.
+    `is_wording` marks a text that no service, alert or verdict reads. Any other field is part of the design.
     """
     extra = {"unit": unit, "widget": widget, "language": language, "example_of": example_of, "protocol": protocol}
-    return Field(
+    field: Any = Field(
         default=None,
         examples=[example],
         ge=ge,
@@ -89,6 +99,21 @@ def optional_field(
         title=title,
         json_schema_extra={name: value for name, value in extra.items() if value is not None},
     )
+    if is_wording:
+        field.metadata.append(Trait.WORDING)
+    return field
+
+
+def plain_field(example: str, *, is_wording: bool = False) -> Any:
+    """Declare a text that a design document has as a line of its own: its label, and the text as it is."""
+    field = optional_field(example, is_wording=is_wording)
+    field.metadata.append(Trait.PLAIN)
+    return field
+
+
+@cache
+def list_fields_with(trait: Trait, part: type[Part]) -> tuple[str, ...]:
+    return tuple(name for name, info in part.model_fields.items() if trait in info.metadata)
 
 
 def list_field(example: Any = None, *, title: str | None = None, protocol: str | None = None) -> Any:

@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Integer, Part, Prose, optional_field
+from .base import Integer, Part, Prose, optional_field, plain_field
 
 ConsistencyModel = Literal["strong", "eventual", "causal"]
 
@@ -16,5 +16,7 @@ class Consistency(Part):
     """Strong, eventual or causal."""
     max_lag_seconds: Integer | None = optional_field(60, ge=0, le=31_536_000)
     """The longest time until both sides have the same data."""
-    notes: Prose | None = optional_field("The order page shows “payment pending” until the event arrives.")
+    notes: Prose | None = plain_field(
+        "The order page shows “payment pending” until the event arrives.", is_wording=True
+    )
     """What users see in the meantime."""

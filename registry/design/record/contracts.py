@@ -20,6 +20,7 @@ from .base import (
     build_pattern_validator,
     list_field,
     optional_field,
+    plain_field,
 )
 from .classification import Classification
 from .overview import Criticality
@@ -97,7 +98,7 @@ class Authentication(Part):
     rotation_period: Duration | None = optional_field("P90D")
     """How often keys or secrets are replaced."""
     rotation_process: Prose | None = optional_field(
-        "Two keys are valid for 24 hours; the platform team announces the change."
+        "Two keys are valid for 24 hours; the platform team announces the change.", is_wording=True
     )
     """Who replaces them, and how both sides coordinate it."""
 
@@ -142,7 +143,7 @@ class Parameter(Part):
     """The type of its value."""
     required: YesNo | None = optional_field(True)
     """Whether requests without this parameter are refused."""
-    description: Line | None = optional_field("An ISO 4217 code.")
+    description: Line | None = optional_field("An ISO 4217 code.", is_wording=True)
     """What it means."""
 
 
@@ -184,7 +185,7 @@ class Operation(Part):
     """Only for a webhook or callback: its name. It needs no path, because the receiver chooses the address."""
     operation_id: Line | None = optional_field("createPayment", title="Operation ID")
     """Only if OpenAPI and generated code call it differently than its name."""
-    summary: Line | None = optional_field("Reserve the amount on the customer's card.")
+    summary: Line | None = optional_field("Reserve the amount on the customer's card.", is_wording=True)
     """What it does."""
     parameters: tuple[Parameter, ...] = list_field()
     """The parameters in the query, the path and cookies."""
@@ -236,7 +237,7 @@ class Column(Part):
     """The type, format or width of its values."""
     required: YesNo | None = optional_field(True)
     """Whether every row has a value."""
-    description: Line | None = optional_field("In euros, negative for refunds")
+    description: Line | None = optional_field("In euros, negative for refunds", is_wording=True)
     """What it means."""
 
 
@@ -289,7 +290,7 @@ class ErrorRow(Part):
     """The provider's error code."""
     action: ErrorAction | None = optional_field("back_off_retry_after")
     """What the consumer does. Its client library follows this."""
-    notes: Line | None = optional_field("Wait as long as Retry-After says.")
+    notes: Line | None = optional_field("Wait as long as Retry-After says.", is_wording=True)
     """Additional information."""
 
     def covers(self, status: int) -> bool:
@@ -325,7 +326,9 @@ class Contract(Part):
     """Calls per minute on a normal working day. A circuit breaker that needs more calls than this never opens."""
     classification: Classification | None = optional_field("personal", title="Data classification")
     """The most sensitive data that is sent in either direction."""
-    fallback: Prose | None = optional_field("The order is accepted, and the payment is requested again at night.")
+    fallback: Prose | None = plain_field(
+        "The order is accepted, and the payment is requested again at night.", is_wording=True
+    )
     """What the consumer does when the last retry has failed."""
     criticality: Criticality | None = optional_field("low")
     """Only if it is lower than that of the integration. It determines how complete this contract must be."""

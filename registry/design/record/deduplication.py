@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Duration, Line, Part, Prose, optional_field
+from .base import Duration, Line, Part, Prose, optional_field, plain_field
 
 DeduplicationStrategy = Literal["processed_events", "idempotency_key", "natural_key", "none"]
 
@@ -14,9 +14,9 @@ class Deduplication(Part):
 
     strategy: DeduplicationStrategy | None = optional_field("processed_events")
     """A table of processed event IDs, an idempotency key, a natural unique key, or none."""
-    store: Line | None = optional_field("processed_events in payments-db")
+    store: Line | None = plain_field("processed_events in payments-db")
     """Where processed IDs are stored."""
     window: Duration | None = optional_field("P14D")
     """How long IDs are kept. Later duplicates are processed again."""
-    notes: Prose | None = optional_field("Insert the event ID first, in the same transaction as the effect.")
+    notes: Prose | None = plain_field("Insert the event ID first, in the same transaction as the effect.")
     """Implementation notes, such as: insert the event ID first, and stop if it already exists."""

@@ -25,7 +25,9 @@ class Note(Part):
     """The note's title."""
     section: NoteSection | None = optional_field("overview")
     """Show this note under that chapter. Without one, it gets its own heading."""
-    text: Code | None = optional_field("Refunds are **not** included.", widget="code", language="markdown")
+    text: Code | None = optional_field(
+        "Refunds are **not** included.", widget="code", language="markdown", is_wording=True
+    )
     """Markdown, with tables and Mermaid diagrams. It can show an attached picture by its name."""
 
 

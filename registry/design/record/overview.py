@@ -46,9 +46,13 @@ class Overview(Part):
     """How the two sides communicate: calls, events or queues, both, or files."""
     criticality: Criticality | None = optional_field("critical")
     """The business impact of a failure. It determines how complete this record must be."""
-    purpose: Prose | None = optional_field("Take the customer's money once, and only once, when an order is placed.")
+    purpose: Prose | None = optional_field(
+        "Take the customer's money once, and only once, when an order is placed.", is_wording=True
+    )
     """What the business uses this integration for, in a sentence or two."""
-    impact_if_down: Prose | None = optional_field("No one can pay: about 1,400 orders an hour are lost at peak.")
+    impact_if_down: Prose | None = optional_field(
+        "No one can pay: about 1,400 orders an hour are lost at peak.", is_wording=True
+    )
     """What stops working, for whom, and the cost while it is unavailable."""
     links: tuple[Link, ...] = list_field()
     """Repository, runbook, dashboards and decisions. They are shown on every page of the integration."""

@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Line, Part, Prose, list_field, optional_field
+from .base import Line, Part, Prose, list_field, optional_field, plain_field
 
 
 class SagaStep(Part):
@@ -19,7 +19,7 @@ class SagaStep(Part):
     """The action, such as a request."""
     compensation: Line | None = optional_field("DELETE /reservations/{id}")
     """The action that undoes the step. Write “none needed” if there is nothing to undo."""
-    notes: Prose | None = optional_field("A reservation lapses by itself after 30 minutes.")
+    notes: Prose | None = optional_field("A reservation lapses by itself after 30 minutes.", is_wording=True)
     """Additional information about undoing the step."""
 
 
@@ -28,7 +28,7 @@ class Saga(Part):
 
     TITLE: ClassVar[str] = "Saga"
 
-    orchestrator: Line | None = optional_field("order-service")
+    orchestrator: Line | None = plain_field("order-service")
     """The service that coordinates the steps."""
     steps: tuple[SagaStep, ...] = list_field()
     """The steps, in order."""

@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Duration, Integer, Line, Part, Percent, optional_field
+from .base import Duration, Integer, Line, Part, Percent, optional_field, plain_field
 
 
 class ServiceLevels(Part):
@@ -20,5 +20,5 @@ class ServiceLevels(Part):
     """99 % of calls or messages complete within this time."""
     error_rate_percent: Percent | None = optional_field("0.5")
     """The percentage of calls or messages that may fail."""
-    support_hours: Line | None = optional_field("24×7, on call")
+    support_hours: Line | None = plain_field("24×7, on call")
     """When support responds to incidents."""

@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Line, Part, Prose, Slug, Url, list_field, optional_field
+from .base import Line, Part, Prose, Slug, Url, list_field, optional_field, plain_field
 
 ScenarioKind = Literal["happy", "error"]
 
@@ -14,9 +14,9 @@ class Pact(Part):
 
     broker_url: Url | None = optional_field("https://pact.example.com")
     """The URL of the Pact broker."""
-    consumer: Line | None = optional_field("order-service")
+    consumer: Line | None = plain_field("order-service")
     """The consumer's name in the broker, if it differs from that of the system."""
-    provider: Line | None = optional_field("payment-service")
+    provider: Line | None = plain_field("payment-service")
     """The provider's name in the broker, if it differs from that of the system."""
 
 
@@ -29,7 +29,7 @@ class TestEnvironment(Part):
 
     name: Slug | None = optional_field("staging")
     """The environment."""
-    purpose: Line | None = optional_field("Full integration with the staging provider")
+    purpose: Line | None = optional_field("Full integration with the staging provider", is_wording=True)
     """What is tested there."""
     trigger: Line | None = optional_field("Every merge to main")
     """What starts the tests."""
@@ -47,7 +47,7 @@ class Scenario(Part):
     """A normal case or an error."""
     expected: Prose | None = optional_field("The breaker opens after the threshold.")
     """The expected result."""
-    how_verified: Line | None = optional_field("Automated, in staging, every night")
+    how_verified: Line | None = optional_field("Automated, in staging, every night", is_wording=True)
     """How the result is checked."""
 
 

@@ -18,21 +18,6 @@ from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
 
 pytestmark = pytest.mark.django_db
-PROSE = {
-    "overview.purpose",
-    "overview.impact_if_down",
-    "contracts.0.fallback",
-    "contracts.0.authentication.rotation_process",
-    "contracts.0.operations.0.summary",
-    "contracts.0.operations.0.parameters.0.description",
-    "contracts.0.definition.columns.0.description",
-    "contracts.0.errors.0.notes",
-    "consistency.notes",
-    "saga.steps.0.notes",
-    "testing.environments.0.purpose",
-    "testing.scenarios.0.how_verified",
-    "notes.0.text",
-}
 
 
 def remove_folded(page):
@@ -67,7 +52,6 @@ def test_each_field_is_marked_when_it_is_changed_added_or_removed(section):
         for other in (old, without, dict[str, Any]()):
             assert case.words in read_marks(compare(other, new), "ins"), case
             assert case.words in read_marks(compare(new, other), "del"), case
-        assert is_wording_change(documents.parse(old), documents.parse(new)) == (case.address in PROSE), case
 
 
 def test_a_moved_item_of_each_list_is_named():

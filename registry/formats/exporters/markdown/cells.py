@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from registry.design.record import labels
-from registry.design.record.base import format_duration
+from registry.design.record.base import Part, Trait, format_duration, list_fields_with
 
 UNSTATED = "—"
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
@@ -90,6 +90,11 @@ def write_lines(*pairs: tuple[str, Any]) -> str:
 def write_bullets(*pairs: tuple[str, Any]) -> str:
     """Write labelled values as a list, without missing ones."""
     return "\n".join(f"- {name}: {escape(value)}" for name, value in pairs if value not in (None, ""))
+
+
+def list_plain_values(part: Part) -> list[tuple[str, Any]]:
+    """Return the labels and values of the fields that `plain_field` declares."""
+    return [(labels.format_field(name), getattr(part, name)) for name in list_fields_with(Trait.PLAIN, type(part))]
 
 
 def write_table(columns: Sequence[str], rows: Iterable[Sequence[Any]], *, optional: Sequence[str] = ()) -> str:

@@ -30,6 +30,7 @@ from .cells import (
     format_iso_duration,
     format_quantity,
     join_list,
+    list_plain_values,
     write_bullets,
     write_fence,
     write_heading,
@@ -62,7 +63,7 @@ def _write_contract(contract: Contract) -> Iterator[str]:
         ("Criticality", format_choice(contract.criticality)),
         ("Acceptable downtime", format_iso_duration(contract.rto)),
         ("Max data loss", format_iso_duration(contract.rpo)),
-        ("Fallback", contract.fallback),
+        *list_plain_values(contract),
     )
     yield from _write_definition(contract.definition)
     yield from _write_authentication(contract.authentication)
@@ -138,6 +139,7 @@ def _write_operation(operation: Operation) -> Iterator[str]:
         ("Webhook", operation.webhook),
         ("Operation ID", operation.operation_id),
         ("Request media type", operation.request_media_type),
+        *list_plain_values(operation),
     )
     if operation.parameters:
         rows = [

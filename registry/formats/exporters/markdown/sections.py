@@ -23,6 +23,7 @@ from .cells import (
     format_iso_duration,
     format_quantity,
     join_list,
+    list_plain_values,
     write_bullets,
     write_fence,
     write_heading,
@@ -55,7 +56,8 @@ def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
         ("Availability", format_quantity(sla.availability_percent, "%")),
         ("Latency p99", format_quantity(sla.latency_p99_ms, " ms")),
         ("Error rate", format_quantity(sla.error_rate_percent, "%")),
-        ("Support hours", sla.support_hours),
+        *list_plain_values(sla),
+        *list_plain_values(section),
     )
     yield "**Parties:**"
     rows = [(SIDES.get(party.role or ""), party.system, party.team, party.contact) for party in record.parties]
@@ -114,8 +116,7 @@ def write_events(record: DesignRecord) -> Iterator[str]:
     yield write_lines(("Deduplication window", format_iso_duration(deduplication.window)))
     yield write_bullets(
         ("Strategy", format_choice(deduplication.strategy)),
-        ("Store", deduplication.store),
-        ("Notes", deduplication.notes),
+        *list_plain_values(deduplication),
     )
 
 
@@ -132,6 +133,7 @@ def _write_event(event: Event) -> Iterator[str]:
         ("Media type", event.media_type),
         ("Compatibility", event.compatibility),
         ("Protobuf message", event.proto_message),
+        *list_plain_values(event),
     )
     if event.envelope == "none" and has_whole_envelope(event):
         # The example stays whole, so that importing this file gives the same record.
@@ -150,12 +152,12 @@ def write_consistency(record: DesignRecord) -> Iterator[str]:
     yield write_lines(
         ("Model", format_choice(model.model)), ("Acceptable lag", format_quantity(model.max_lag_seconds, "s"))
     )
-    yield write_bullets(("Notes", model.notes))
+    yield write_bullets(*list_plain_values(model))
     yield write_heading(3, "5.2 Saga Pattern")
     if record.saga == Saga():
         yield UNSTATED
         return
-    yield write_bullets(("Orchestrator", record.saga.orchestrator))
+    yield write_bullets(*list_plain_values(record.saga))
     yield from write_fence("mermaid", write_saga_mermaid(record))
     yield "**Compensation strategies:**"
     rows = [(step.name, step.compensation, step.notes, step.service, step.action) for step in record.saga.steps]
@@ -185,8 +187,7 @@ def _write_pact(pact: Pact) -> str:
         return UNSTATED
     return write_bullets(
         ("Pact Broker", pact.broker_url),
-        ("Consumer", pact.consumer),
-        ("Provider", pact.provider),
+        *list_plain_values(pact),
     )
 
 

@@ -5,11 +5,14 @@ from collections.abc import Callable, Sequence
 from typing import Any, get_args
 
 from registry.design.record import contracts, events, monitoring, ordering, overview, topics, topology
+from registry.design.record.base import Part, Trait, list_fields_with
 from registry.design.record.classification import Classification
 from registry.design.record.consistency import Consistency, ConsistencyModel
 from registry.design.record.deduplication import Deduplication, DeduplicationStrategy
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from registry.design.record.saga import Saga
 from registry.design.record.sla import ServiceLevels
+from registry.design.record.testing import Pact
 
 from ..coercion import to_choice, to_url
 from .blocks import split_list, strip_markdown, to_short_text
@@ -64,6 +67,11 @@ def list_parser(field: str, read: Callable[[str], Any] = parse_identifier) -> Va
 def ignore_value(raw: str) -> Values | None:
     """Ignore a value that the record states elsewhere, or that belongs to the document's title block."""
     return {}
+
+
+def build_plain_pairs(target: str, part: type[Part]) -> dict[str, tuple[str, ValueParser]]:
+    """Return the labels and readers of the fields that `plain_field` declares."""
+    return {format_label(field): (target, single_parser(field)) for field in list_fields_with(Trait.PLAIN, part)}
 
 
 def parse_direction(raw: str) -> Values | None:
@@ -125,7 +133,8 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "availability": ("sla", build_field_parser(ServiceLevels, "availability_percent")),
         "latency p99": ("sla", build_field_parser(ServiceLevels, "latency_p99_ms")),
         "error rate": ("sla", build_field_parser(ServiceLevels, "error_rate_percent")),
-        "support hours": ("sla", single_parser("support_hours")),
+        **build_plain_pairs("sla", ServiceLevels),
+        **build_plain_pairs("overview", overview.Overview),
         "parties": ("", ignore_value),
     },
     "topology": {format_label(field): ("topology", single_parser(field)) for field in topology.Topology.model_fields},
@@ -145,7 +154,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "criticality": ("contract", build_choice_parser("criticality", overview.Criticality)),
         "acceptable downtime": ("contract", build_field_parser(contracts.Contract, "rto")),
         "max data loss": ("contract", build_field_parser(contracts.Contract, "rpo")),
-        "fallback": ("contract", single_parser("fallback")),
+        **build_plain_pairs("contract", contracts.Contract),
     },
     "operation": {
         "endpoint": ("operation", parse_endpoint),
@@ -154,6 +163,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "operation id": ("operation", single_parser("operation_id")),
         "request media type": ("operation", single_parser("request_media_type")),
         "media type": ("response", single_parser("media_type")),
+        **build_plain_pairs("operation", contracts.Operation),
     },
     "retry": {
         "max retries": ("retry", lambda raw: parse_max_retries(to_short_text(raw))),
@@ -191,24 +201,23 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "protobuf message": ("event", single_parser("proto_message")),
         "published by": ("event", single_parser("published_by", parse_name)),
         "consumed by": ("event", list_parser("consumed_by", parse_name)),
+        **build_plain_pairs("event", events.Event),
     },
     "deduplication": {
         "strategy": ("deduplication", build_choice_parser("strategy", DeduplicationStrategy)),
-        "store": ("deduplication", single_parser("store")),
         "deduplication window": ("deduplication", build_field_parser(Deduplication, "window")),
-        "notes": ("deduplication", single_parser("notes")),
+        **build_plain_pairs("deduplication", Deduplication),
     },
     "consistency": {
         "model": ("consistency", build_choice_parser("model", ConsistencyModel)),
         "acceptable lag": ("consistency", build_field_parser(Consistency, "max_lag_seconds")),
-        "notes": ("consistency", single_parser("notes")),
+        **build_plain_pairs("consistency", Consistency),
     },
-    "saga": {"orchestrator": ("saga", single_parser("orchestrator"))},
+    "saga": build_plain_pairs("saga", Saga),
     "pact": {
         **dict.fromkeys(("consumer-driven contracts", "provider verification"), ("", ignore_value)),
         "pact broker": ("testing.pact", single_parser("broker_url", to_url)),
-        "consumer": ("testing.pact", single_parser("consumer")),
-        "provider": ("testing.pact", single_parser("provider")),
+        **build_plain_pairs("testing.pact", Pact),
     },
     "tracing": {
         "trace id propagation": ("monitoring.tracing", parse_forwarded_headers),

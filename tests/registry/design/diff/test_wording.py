@@ -1,4 +1,4 @@
-"""Only the listed texts are wording, and nothing that runs reads them."""
+"""Only the declared texts are wording, and nothing that runs reads them."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -10,14 +10,14 @@ from registry.delivery.document import compile_settings
 from registry.design.diff import judge_records
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import DesignRecord, documents, pointers
-from registry.design.record.base import Part
+from registry.design.record.base import Part, Trait, list_fields_with
 from registry.design.record.findings import InvalidRecord
 from registry.formats.monitoring import RENDERINGS
 from registry.formats.monitoring.subject import MonitoredEnvironment, Subject
 from tests.registry.design.rules.sample import SAMPLE, edit_sample
 
 NOTES = [{"title": "Scope", "text": "See [the plan](plan.pdf)."}, {"title": "Open", "text": "Nothing."}]
-EXPECTED = {
+RELEASED_WORDING = {
     *("Overview.purpose", "Overview.impact_if_down", "Contract.fallback", "Authentication.rotation_process"),
     *("Operation.summary", "Parameter.description", "Column.description", "ErrorRow.notes", "Consistency.notes"),
     *("SagaStep.notes", "TestEnvironment.purpose", "Scenario.how_verified", "Note.text"),
@@ -39,6 +39,11 @@ def fill(part: type[Part], stated: dict[str, Any]) -> dict[str, Any]:
 
 
 FULL = documents.parse(fill(DesignRecord, SAMPLE))
+DECLARED = {
+    f"{type(part).__name__}.{name}"
+    for _, part in pointers.walk(FULL)
+    for name in list_fields_with(Trait.WORDING, type(part))
+}
 
 
 def iter_leaves() -> Iterator[tuple[str, str, Any]]:
@@ -67,16 +72,16 @@ def render_outputs(record: DesignRecord) -> dict[str, Any]:
 
 
 @pytest.mark.slow
-def test_of_all_fields_only_the_listed_texts_are_wording_and_nothing_reads_them() -> None:
+def test_of_all_fields_only_the_declared_texts_are_wording_and_nothing_reads_them() -> None:
     outputs = render_outputs(FULL)
     assert outputs["openslo"]
     for field, pointer, stated in iter_leaves():
         for changed in list_changed_records(pointer, stated):
-            assert is_wording_change(FULL, changed) == (field in EXPECTED), pointer
-            if field in EXPECTED:
+            assert is_wording_change(FULL, changed) == (field in DECLARED), pointer
+            if field in DECLARED:
                 assert render_outputs(changed) == outputs, pointer
                 assert judge_records(FULL, changed).effects == [], pointer
-    assert {field for field, _, _ in iter_leaves()} >= EXPECTED
+    assert DECLARED >= RELEASED_WORDING
 
 
 @pytest.mark.parametrize(
