@@ -12,7 +12,7 @@ from django.views.decorators.http import require_POST
 from console.current_user import get_user
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.redrives import Refusal, get_job, render_page
-from console.forms.action_forms import ActionForm, LineField, NumberField
+from console.forms.action_forms import ActionForm, LineField, NoteForm, NumberField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest, View
 from registry.dead_letters import actions
@@ -53,7 +53,8 @@ def _redrive_action(form_class: type[ActionForm], *, field: str) -> Callable[[Ac
             try:
                 messages.success(request, action(redrive_job, typed, get_user(request)))
             except DomainError as error:
-                return render_page(request, redrive_job, Refusal(error, field, typed))
+                # The note comes back with its line breaks, which only the stored one loses.
+                return render_page(request, redrive_job, Refusal(error, field, typed | NoteForm.read(request)))
             return redirect(request.get_full_path())
 
         return view
