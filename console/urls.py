@@ -52,6 +52,7 @@ from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
+from console.manual import views as manual
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
@@ -109,6 +110,10 @@ urlpatterns = [
     path("sign-in/sso/callback/", single_sign_on.callback, name="sso-callback"),
     path("sign-out/", single_sign_on.sign_out, name="sign-out"),
     path("account/theme/", session.theme, name="theme"),
+    path("manual/", manual.show_page, name="manual"),
+    path("manual/search/", manual.search_pages, name="manual-search"),
+    path("manual/<path:address>/", manual.show_page, name="manual-page"),
+    path("manual/<path:attachment>", manual.send_attachment, name="manual-attachment"),
     protected_path("", inbox.inbox, "home"),
     protected_path("search/", search.search, "search"),
     protected_path("account/", account.account, "account"),

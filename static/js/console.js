@@ -50,7 +50,7 @@ function jumpBy(step) {
 
 const keys = {
   "/": () => queryAll("[data-key='/']").pop()?.focus(),
-  "?": () => openDialog("keys"),
+  "?": () => openDialog("keys-dialog"),
   j: () => moveBy(1),
   k: () => moveBy(-1),
   n: () => jumpBy(1),

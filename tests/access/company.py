@@ -55,6 +55,8 @@ ANYWHERE = {
     "rendering": "prometheus-rules",
     "upload": "00000000-0000-0000-0000-000000000000",
     "form": "yml",
+    "manual/address": "start/concepts",
+    "manual/attachment": "images/concepts.svg",
 }
 QUERIES = {
     "/live/diff/": "?environment=staging&to=<release>",

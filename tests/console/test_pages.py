@@ -82,6 +82,8 @@ FULL = [
     ("home", {}, "?show=earlier", 10),
     ("notices-count", {}, "", 10),
     ("approval-rules", {}, "", 10),
+    ("manual", {}, "", 5),
+    ("manual-page", {"address": "start/concepts"}, "", 5),
 ]
 
 
@@ -208,6 +210,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "sso",
         "sso-callback",
         "theme",
+        *("manual", "manual-search", "manual-page", "manual-attachment"),
     }:
         pytest.skip("This page is open to everyone.")
     url = reverse(page.name, kwargs=url_kwargs)

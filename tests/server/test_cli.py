@@ -10,6 +10,7 @@ from importlib.metadata import distributions
 
 import pytest
 
+from console.manual import files
 from server.logs import rotate
 from server.places import PROJECT
 
@@ -70,6 +71,18 @@ def test_the_wheel_has_every_file_below_one_name(site):
     assert [path.name for path in site.iterdir() if path.suffix != ".dist-info"] == ["integration_registry_server"]
     assert list_files(site / "integration_registry_server" / "project") == list_files(PROJECT)
     assert (site / "integration_registry_server/project/sdk/python/src/integration_registry/__init__.py").exists()
+
+
+def test_the_installed_package_serves_the_whole_manual(run):
+    urls = [files.find_url(path) for path in (*files.list_pages().values(), *files.list_attachments().values())]
+    script = (
+        "from django.test import Client; from django.test.utils import override_settings\n"
+        "static = {'staticfiles': {'BACKEND': 'django.contrib.staticfiles.storage.StaticFilesStorage'}}\n"
+        "with override_settings(ALLOWED_HOSTS=['testserver'], STORAGES=static):\n"
+        f"    client = Client(); print('statuses', {{client.get(url, secure=True).status_code for url in {urls}}})"
+    )
+    process = run("shell", "--command", script)
+    assert "statuses {200}" in process.stdout, process.stderr[-2000:]
 
 
 def test_production_settings_pass_the_deployment_check(run):
