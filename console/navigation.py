@@ -119,6 +119,8 @@ OTHER_PAGES = (
     Page("Verify", "verify-any", words="signature hash evidence"),
     Page("Account", "account", words="and tokens profile deputy away api"),
     Page("Security", "account", words="password passkey authenticator 2fa sessions"),
+    Page("Manual", "manual", words="help documentation docs guide troubleshooting"),
+    Page("REST API", "api-docs", words="openapi swagger endpoints"),
 )
 """Pages that are in no menu. Other pages link to them, and the command palette finds them."""
 CREATE_PAGES = (

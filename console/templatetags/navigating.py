@@ -1,4 +1,4 @@
-"""The main navigation, and the side list of the settings."""
+"""The main navigation, the side list of the settings, and links to the manual."""
 
 import functools
 from typing import Any
@@ -9,6 +9,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from console import navigation
+from console.manual import help_links
 from console.navigation import Page
 
 register = template.Library()
@@ -37,6 +38,14 @@ def settings_navigation(context: dict[str, Any]) -> str:
         '<nav class="side-list no-print" aria-label="Settings">{}</nav>',
         format_html_join("", '<a href="{}"{}>{}</a>', links),
     )
+
+
+@register.simple_tag(takes_context=True)
+def help_url(context: dict[str, Any]) -> str:
+    """Return the URL of the manual's page about this page, or of its contents."""
+    match = context["request"].resolver_match
+    target = match and help_links.find_target(match.route)
+    return help_links.build_url(target or "README.md")
 
 
 @functools.cache

@@ -64,7 +64,7 @@ def test_all_menus_together_have_at_most_18_places(db: None) -> None:
     bar = cut(markup(response), '<header class="bar">', "</header>")
     menus = bar + read_side_list(response) + cut(markup(response), "<footer", "</footer>")
     labels = set(re.findall(r"<(?:a|button)\b[^>]*>\s*([A-Z][\w ]*\w)", menus))
-    assert {"Inbox", "Problems", "Connections", "Account", "Dark theme", "Sign out", "API", "Keyboard"} <= labels
+    assert {"Inbox", "Problems", "Connections", "Account", "Dark theme", "Sign out", "Help", "Keyboard"} <= labels
     assert len(labels) <= 18
     assert "/admin/" not in list_links(markup(response))
     assert bar.count(reverse("notices-count")) == 1

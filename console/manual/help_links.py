@@ -1,0 +1,105 @@
+"""The page of the manual that explains each page of the console."""
+
+import functools
+import re
+
+from django.urls import reverse
+
+from console.manual import files
+
+INTEGRATION = "/integrations/*"
+ROUTES_BY_PAGE = {
+    "README.md": ("/manual/",),
+    "start/demo.md": ("/demo/",),
+    "start/concepts.md": (f"{INTEGRATION}/",),
+    "design/create.md": ("/integrations/new/",),
+    "design/create.md#external-systems": ("/systems/new/", "/systems/*/edit/"),
+    "design/write.md": (f"{INTEGRATION}/design/", f"{INTEGRATION}/draft/", f"{INTEGRATION}/edit/"),
+    "design/notes.md": ("/attachments/", "/diagram-frame/"),
+    "design/import-an-api.md": ("/imports/", f"{INTEGRATION}/import/"),
+    "design/import-an-api.md#read-the-imported-files": (f"{INTEGRATION}/descriptions/",),
+    "design/import-a-landscape.md": ("/landscape/import/",),
+    "design/follow-a-url.md": (f"{INTEGRATION}/sources/",),
+    "design/search.md": ("/search/", "/integrations/", "/systems/", "/topics/", "/events/"),
+    "design/search.md#work-on-many-integrations": ("/lists/",),
+    "design/search.md#use-the-map": ("/landscape/",),
+    "design/history.md": (f"{INTEGRATION}/changes/", f"{INTEGRATION}/diff/", f"{INTEGRATION}/restore/"),
+    "design/history.md#rename-discard-or-delete": (f"{INTEGRATION}/rename/", f"{INTEGRATION}/discard/"),
+    "design/retire.md": (f"{INTEGRATION}/deprecate/", f"{INTEGRATION}/retire/"),
+    "review/submit.md": (f"{INTEGRATION}/submit/",),
+    "review/sign.md": (f"{INTEGRATION}/review/",),
+    "review/sign.md#comment": (f"{INTEGRATION}/comments/", f"{INTEGRATION}/threads/", f"{INTEGRATION}/proposals/"),
+    "review/who-signs.md": ("/approval-rules/", "/organisation/keywords/"),
+    "review/inbox.md": ("/", "/notices/"),
+    "review/inbox.md#let-someone-sign-while-you-are-away": ("/account/away/",),
+    "review/confirm.md": (f"{INTEGRATION}/confirm/", "/organisation/review-dates/"),
+    "release/environments.md": ("/environments/",),
+    "release/environments.md#see-what-an-environment-serves": (f"{INTEGRATION}/live/",),
+    "release/change-a-setting.md": (f"{INTEGRATION}/live/change/",),
+    "release/promote.md": (f"{INTEGRATION}/live/release/", f"{INTEGRATION}/live/scheduled/"),
+    "release/promote.md#roll-back": (f"{INTEGRATION}/live/roll-back/",),
+    "release/rollout.md": (f"{INTEGRATION}/live/rollouts/",),
+    "services/connect.md": (f"{INTEGRATION}/live/connect/",),
+    "services/generated-files.md": (f"{INTEGRATION}/libraries/",),
+    "on-call/outage.md": ("/problems/", "/live/", "/findings/"),
+    "on-call/override.md": (f"{INTEGRATION}/live/override/", f"{INTEGRATION}/live/overrides/"),
+    "on-call/override.md#the-two-quick-overrides": (
+        f"{INTEGRATION}/live/stop-retries/",
+        f"{INTEGRATION}/live/open-breaker/",
+    ),
+    "on-call/inspect-dead-letters.md": ("/dead-letters/", f"{INTEGRATION}/dead-letters/"),
+    "on-call/inspect-dead-letters.md#edit-a-message": ("/dead-letters/letters/*/edit/",),
+    "on-call/redrive.md": ("/dead-letters/*/redrive/",),
+    "on-call/redrive-results.md": ("/dead-letters/redrives/",),
+    "dead-letters/add-a-broker.md": ("/brokers/", "/connections/"),
+    "dead-letters/collect.md": (
+        "/brokers/*/queues/",
+        "/dead-letters/*/settings/",
+        f"{INTEGRATION}/dead-letters/new/",
+    ),
+    "dead-letters/collect.md#look-without-taking-over": ("/dead-letters/*/look/", "/dead-letters/*/take-over/"),
+    "dead-letters/destinations.md": ("/dead-letters/*/destinations/",),
+    "dead-letters/header-mapping.md": ("/dead-letters/*/conventions/",),
+    "monitor/telemetry.md": ("/observations/telemetry/",),
+    "monitor/telemetry.md#match-names-to-systems": ("/observations/names/", "/observations/*/names/"),
+    "monitor/drift.md": ("/observations/",),
+    "monitor/adopt.md": ("/observations/calls/", "/observations/sign/", "/observations/submit/"),
+    "monitor/alerts.md": ("/alerts/",),
+    "monitor/synthetic-checks.md": (f"{INTEGRATION}/monitoring/checks/",),
+    "monitor/webhooks.md": ("/webhooks/",),
+    "administer/people.md": ("/people/", "/sign-in/invitation/"),
+    "administer/roles.md": ("/access/", "/teams/"),
+    "administer/single-sign-on.md": ("/people/single-sign-on/",),
+    "administer/single-sign-on.md#when-someone-is-refused": ("/sign-in/sso/",),
+    "administer/passwords.md": ("/account/",),
+    "administer/passwords.md#if-you-cant-sign-in": ("/sign-in/", "/sign-out/"),
+    "administer/tokens.md": ("/account/tokens/",),
+    "administer/custom-fields.md": ("/custom-fields/",),
+    "administer/audit.md": ("/trail/", "/data-flows/"),
+    "administer/audit.md#verify-a-signature": ("/verify/", f"{INTEGRATION}/evidence/"),
+    "operate/set-up.md": ("/set-up/", "/organisation/", "/tags/"),
+    "reference/rules.md": ("/rules/",),
+    "reference/exports.md": (f"{INTEGRATION}/exports/",),
+}
+"""The beginnings of the routes that each page in `docs` explains. A star stands for a parameter. The longest
+beginning counts, and "/" is only the inbox."""
+
+
+@functools.cache
+def find_target(route: str) -> str | None:
+    """Return the page, with its anchor, that explains a route such as `systems/<plain:slug>/`."""
+    starred_route = "/" + re.sub(r"<[^>]+>", "*", route)
+    targets = dict[str, str]()
+    for target, beginnings in ROUTES_BY_PAGE.items():
+        targets |= {beginning: target for beginning in beginnings if starred_route.startswith(beginning)}
+    if route:
+        del targets["/"]
+    if not targets:
+        return None
+    return targets[max(targets, key=len)]
+
+
+def build_url(target: str) -> str:
+    """Return the URL of a page in `docs`, such as `design/write.md#keys`."""
+    name, separator, anchor = target.partition("#")
+    return (files.find_url(f"docs/{name}") or reverse("manual")) + separator + anchor
