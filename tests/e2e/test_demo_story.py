@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.e2e.conftest import WatchedContext
+from tests.e2e.writing import Author
 from tests.running_demo import run_demo
 
 pytestmark = [pytest.mark.browser, pytest.mark.faults]
@@ -20,7 +21,9 @@ def test_newcomer_follows_the_steps_of_the_readme(
     with run_demo(tmp_path, copy_tables=True) as url, WatchedContext(browser, base_url=url) as context:
         page = context.new_page()
         assert list_layout_problems(page, "/sign-in/", "demo-sign-in") == {}
-        page.get_by_role("button", name="Oskar Petrov").click()
+        page.set_viewport_size({"width": 1440, "height": 900})
+        change_retries(page)
+        switch_person(page, "Oskar Petrov")
         page.get_by_role("link", name="Open the demo panel").click()
         expect(page.locator("#demo-payments")).to_contain_text("200 after 1 attempt", timeout=PATIENCE_MS)
         assert list_layout_problems(page, "/demo/", "demo-panel") == {}
@@ -28,7 +31,6 @@ def test_newcomer_follows_the_steps_of_the_readme(
         break_provider(page)
         stop_retries(page)
         redrive(page)
-        change_retries(page)
         compare_lists(page)
 
 
@@ -49,7 +51,7 @@ def stop_retries(page: Page) -> None:
     page.locator(".outage").get_by_role("link", name="Stop retries").click()
     page.get_by_label("Reason").fill("The payment service is down")
     page.get_by_role("button", name="Stop retries").click()
-    expect(page.locator(".is-overridden").first).to_contain_text("overridden, was 2")
+    expect(page.locator(".is-overridden").first).to_contain_text("overridden, was 1")
     expect(page.locator("#board")).to_contain_text("2 up to date", timeout=PATIENCE_MS)
     page.get_by_role("link", name="Open the demo panel").click()
     page.get_by_role("form", name="Payment service").get_by_role("button", name="Works").click()
@@ -80,12 +82,12 @@ def switch_person(page: Page, name: str) -> None:
 
 
 def change_retries(page: Page) -> None:
-    switch_person(page, "Ann Vermeer")
-    page.get_by_role("link", name="Orders to payments", exact=True).click()
-    page.get_by_role("link", name="Live settings").first.click()
-    page.get_by_role("link", name="Change", exact=True).click()
-    page.get_by_label("Max retries").fill("1")
-    page.get_by_label("Why").fill("One retry is enough")
+    page.get_by_role("button", name="Ann Vermeer").click()
+    author = Author(page)
+    author.write("contracts.0.policy.retry.max_retries", "1")
+    author.finish()
+    page.get_by_text("Submit…").first.click()
+    page.get_by_label("What changed, and why").fill("One retry is enough")
     sign(page)
     for name in ("Cora Lindqvist", "Paul Okafor", "Ivy Brandt", "Zoe Castellan"):
         switch_person(page, name)
