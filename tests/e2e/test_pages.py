@@ -8,6 +8,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import revisions
+from tests.drafts import save_section
 from tests.e2e.conftest import WatchedContext, give_session
 
 pytestmark = pytest.mark.browser
@@ -24,7 +25,7 @@ def drafted(approved: Integration, ann: Person) -> Integration:
     """The integration "Orders to payments" with 1.0 in force and a draft 1.1."""
     draft = revisions.start_draft(approved, by=ann)
     overview = {"type": "synchronous", "criticality": "low", "purpose": "Take the customer's money twice."}
-    revisions.save_section(draft, "overview", overview, by=ann, if_match=draft.etag)
+    save_section(draft, "overview", overview, by=ann, if_match=draft.etag)
     return approved
 
 

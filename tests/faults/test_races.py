@@ -33,12 +33,12 @@ from registry.models import (
     Team,
 )
 from registry.services.audit import integrity
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.review import reviews, submitting, threads
 from registry.support.errors import Conflict, DomainError, NotAllowed
 from tests import landscape
 from tests.console.browsing import browse
+from tests.drafts import save_section
 
 pytestmark = pytest.mark.faults
 
@@ -297,7 +297,7 @@ def make_edit_by_other(review: Review, by: Person, other: Person) -> Action:
         reviews.withdraw(review, by=by, reason="A better text")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
         overview = draft.document["overview"] | {"impact_if_down": "Nobody can pay."}
-        draft = revisions.save_section(draft, "overview", overview, by=other, if_match=draft.etag)
+        draft = save_section(draft, "overview", overview, by=other, if_match=draft.etag)
         return submitting.submit(draft, by=by, if_match=draft.etag, change_note="A better text")
 
     return act
@@ -324,7 +324,7 @@ def make_rewrite(review: Review, by: Person) -> Action:
         reviews.withdraw(review, by=by, reason="A better text")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
         overview = draft.document["overview"] | {"impact_if_down": "Nobody can pay."}
-        draft = revisions.save_section(draft, "overview", overview, by=by, if_match=draft.etag)
+        draft = save_section(draft, "overview", overview, by=by, if_match=draft.etag)
         return submitting.submit(draft, by=by, if_match=draft.etag, change_note="A better text")
 
     return act

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.access import permissions, scoping
 from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
-from registry.design.record.findings import Finding, InvalidRecord, Problem
+from registry.design.record.findings import Finding, InvalidRecord
 from registry.design.record.upgrades import FORMAT
 from registry.design.rules import check, merge_equal_findings, privacy, sort_findings
 from registry.design.writing.defaults import MarkedRecord
@@ -156,24 +156,6 @@ def save(
     return replace(
         integration, locked_draft, record, by=by, kind=IMPORTED, event_data=event_data, defaults=marked.defaults
     )
-
-
-def save_section(draft: Revision, section: str, value: Any, *, by: Person, if_match: str) -> Revision:
-    return save_sections(draft, {section: value}, by=by, if_match=if_match)
-
-
-@transaction.atomic
-def save_sections(draft: Revision, values: Mapping[str, Any], *, by: Person, if_match: str) -> Revision:
-    """Replace some sections."""
-    permissions.require_writer(by, draft.integration)
-    if unknown := [section for section in values if section not in SECTIONS]:
-        fix = f"Choose from {', '.join(SECTIONS)}."
-        raise Invalid([Problem(section, "is not a section of a design record", fix) for section in unknown])
-    integration, locked_draft = locks.lock_revision(draft.pk)
-    require_open(integration, locked_draft)
-    require_fresh(locked_draft, if_match)
-    record = parse({**documents.dump(locked_draft.record), **values})
-    return replace(integration, locked_draft, record, by=by)
 
 
 def list_findings(revision: Revision) -> list[Finding]:

@@ -16,6 +16,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import followed_sources, revisions
 from registry.services.authoring.description_updates import Selection
 from tests import landscape
+from tests.drafts import save_section
 from tests.registry.formats.importers.samples import PAYMENTS, edit_payments
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
@@ -94,7 +95,7 @@ def test_push_keeps_edits_from_the_registry_and_saves_all_files_or_none(run, ann
     edit("connect_ms: 400", "connect_ms: 300")
     run("push integrations")
     draft = Revision.objects.get(state="draft")
-    revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
+    save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     Path("integrations/a-to-b.yml").write_text("name: Ä to B\r\noverview: {criticality: low}", encoding="utf-16")
     assert "edited draft 1.1 in the registry" in run("push integrations", 1)
     assert Integration.objects.count() == 1
@@ -127,7 +128,7 @@ def colleague(approved):
 @pytest.mark.parametrize("command", ["apply --yes", "apply --yes --force", "push --submit"])
 def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, colleague, command):
     draft = revisions.start_draft(approved, by=colleague)
-    revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=colleague, if_match=draft.etag)
+    save_section(draft, "sla", {"rto": "PT1H"}, by=colleague, if_match=draft.etag)
     run("pull --records --to integrations")
     events = Event.objects.count()
     output = run(f"{command} integrations -m Faster")
@@ -140,7 +141,7 @@ def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, c
 
 def test_a_colleagues_broken_draft_does_not_block_the_plan(run, approved, colleague):
     draft = revisions.start_draft(approved, by=colleague)
-    revisions.save_section(draft, "parties", [], by=colleague, if_match=draft.etag)
+    save_section(draft, "parties", [], by=colleague, if_match=draft.etag)
     run("pull --records --to integrations")
     run("lint integrations", 1)
     assert "0 to change, 1 unchanged, 0 blocked" in run("apply integrations --yes -m Faster")
@@ -176,7 +177,7 @@ def test_a_description_replaces_a_colleagues_edit_only_with_force(run, ann, coll
     followed_sources.follow(draft.integration, url=f"{file_host.url}/api/openapi.yaml", selection=Selection(), by=ann)
     contracts = draft.document["contracts"]
     contracts[0]["operations"][0]["summary"] = "Ask legal"
-    revisions.save_section(draft, "contracts", contracts, by=colleague, if_match=draft.etag)
+    save_section(draft, "contracts", contracts, by=colleague, if_match=draft.etag)
     write_description(edit_payments("required: false", "required: true"))
     assert "Saved to draft 1.1" in run("sync orders-to-payments api")
 

@@ -19,9 +19,9 @@ from registry.models import (
 )
 from registry.services.accounts import machines, people
 from registry.services.audit.event_names import LABELS
-from registry.services.authoring import revisions
 from tests import letters
 from tests.api.conftest import make_token_client
+from tests.drafts import save_section
 from tests.landscape import get_group
 from tests.queries import QueryLimit
 
@@ -242,7 +242,7 @@ def test_the_url_of_a_chat_is_never_returned(admin):
 @pytest.mark.slow
 def test_a_source_is_read_only_by_agreement_and_deleted_only_without_messages(draft, admin, ann):
     topics = [{"name": "orders.events", "kind": "topic"}]
-    draft = revisions.save_section(draft, "topics", topics, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "topics", topics, by=ann, if_match=draft.etag)
     Integration.objects.update(in_force=draft)
     broker = {"slug": "bus", "environment": "staging", "kind": "kafka", "url": "kafka://127.0.0.1:9092"}
     broker_url = admin.post("/api/v1/brokers", broker, JSON)["Location"]

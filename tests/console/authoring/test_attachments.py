@@ -6,12 +6,13 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from registry.design import attached_files
 from registry.formats.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
-from registry.services.authoring import attachments, integrations, revisions
+from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.importing.test_imports import get_current_draft, resubmit, upload_file
 from tests.console.browsing import browse, markup, text
+from tests.drafts import save_section
 from tests.registry.formats.importers.documents.test_design_documents import AGREEMENT, build_word
 from tests.registry.formats.importers.test_confluence import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.services.review.test_verification import rewrite_checksums, unpack_bundle
@@ -27,7 +28,7 @@ def attach(person, files):
 
 def add_note(draft, by):
     draft.refresh_from_db()
-    return revisions.save_section(draft, "notes", [NOTE], by=by, if_match=draft.etag)
+    return save_section(draft, "notes", [NOTE], by=by, if_match=draft.etag)
 
 
 @pytest.mark.slow

@@ -11,6 +11,7 @@ from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import text
 from tests.console.document.blocks import parse, read_text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
@@ -57,7 +58,7 @@ def test_unchanged_blocks_can_be_unfolded(drafted: Revision, by_ann: Client) -> 
 def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by_ann: Client) -> None:
     reviews.withdraw(review, by=ann, reason="One thing more")
     draft = Revision.objects.get(pk=review.revision_id)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
     assert list_changes(page) == ["Service levels, RTO (acceptable downtime): 1 hour"]
     assert "0.1 Withdrawn → 0.2 Draft" in text(page)

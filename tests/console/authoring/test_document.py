@@ -10,10 +10,10 @@ from console.document.chapters import CHAPTERS
 from registry.design.record import SECTIONS
 from registry.design.record.notes import NoteSection
 from registry.models import Integration, Person, Release, Revision, System
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from tests.console.browsing import browse, text
 from tests.console.document.blocks import DESIGN, parse, run_command
+from tests.drafts import save_section
 
 HEADINGS = """
 Document history
@@ -65,7 +65,7 @@ def test_headings_follow_the_template_order_and_numbering(client: Client, ann: P
         "monitoring": {"metrics": [{"name": "calls_total"}]},
     }
     for section, value in sections.items():
-        draft = revisions.save_section(draft, section, value, by=ann, if_match=draft.etag)
+        draft = save_section(draft, section, value, by=ann, if_match=draft.etag)
     assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + [
         "Keyboard",
         "In the document",
@@ -90,9 +90,9 @@ def test_only_editors_can_add_what_is_unused(ann: Person, mallory: Person, appro
 
 def test_systems_appear_by_their_current_names(client: Client, ann: Person, draft: Revision) -> None:
     saga = {"orchestrator": "order-service", "steps": [{"name": "Pay", "service": "payment-service"}]}
-    draft = revisions.save_section(draft, "saga", saga, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "saga", saga, by=ann, if_match=draft.etag)
     events = [{"name": "order.paid", "published_by": "payment-service", "consumed_by": ["order-service", "stranger"]}]
-    revisions.save_section(draft, "events", events, by=ann, if_match=draft.etag)
+    save_section(draft, "events", events, by=ann, if_match=draft.etag)
     get_document_page(client, ann)
     System.objects.filter(slug="order-service").update(name="Till")
     page_text = text(client.get(reverse("design", args=["orders-to-payments"])))

@@ -13,6 +13,7 @@ from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import browse, form, text
 from tests.console.document.blocks import DESIGN, parse, read_text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import PATCH
 from tests.states import shared_fixture
@@ -156,11 +157,11 @@ def test_restore_creates_a_draft_and_opens_it(second: Integration, by_ann: Clien
 
 def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: Person, by_ann: Client) -> None:
     draft = revisions.start_draft(second, by=ann)
-    draft = revisions.save_section(draft, "overview", {"purpose": "Other."}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "overview", {"purpose": "Other."}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{RESTORE}?from=1.0")
     assert "The draft 1.3 is open." in text(page)
     seen = {"etag": form(page)["etag"], "section": ["overview", "sla"]}
-    draft = revisions.save_section(draft, "overview", {"purpose": "Written meanwhile."}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "overview", {"purpose": "Written meanwhile."}, by=ann, if_match=draft.etag)
     conflict = by_ann.post(f"{RESTORE}?from=1.0", seen)
     assert conflict.status_code == 409
     assert "The draft was saved again since you opened this page" in text(conflict)

@@ -9,11 +9,11 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Review, Revision
-from registry.services.authoring import revisions
 from tests import landscape
 from tests.console import browsing
 from tests.console.browsing import browse
 from tests.console.document.blocks import SCRIPT
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 YAML = "/integrations/orders-to-payments/edit/yaml/"
@@ -44,7 +44,7 @@ def load_document(integration: Integration) -> dict[str, Any]:
 
 def save_meanwhile(draft: Revision, section: str, value: Any, *, by: Person) -> None:
     fresh = Revision.objects.select_related("integration").get(pk=draft.pk)
-    revisions.save_section(fresh, section, value, by=by, if_match=fresh.etag)
+    save_section(fresh, section, value, by=by, if_match=fresh.etag)
 
 
 def post_yaml(browser: Client, typed: dict[str, str]) -> dict[str, Any]:

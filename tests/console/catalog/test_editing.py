@@ -16,6 +16,7 @@ from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 
@@ -206,7 +207,7 @@ def test_environment_page_shows_current_releases(
     first = approved.in_force
     assert first is not None
     draft = revisions.start_draft(approved, by=ann)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Sooner"))
     served = text(by_ann.get(reverse("environment", args=["production"])))
     assert "Orders to payments Live 1.1 2" in served

@@ -10,6 +10,7 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
 from tests.console.browsing import text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 PLACED = "com.example.orders.order.placed.v1"
@@ -147,7 +148,7 @@ def test_the_revision_in_force_and_the_draft_are_both_compared(
     by_ann: Client, approved: Integration, ann: Person
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
-    revisions.save_section(draft, "topics", [build_topic()], by=ann, if_match=draft.etag)
+    save_section(draft, "topics", [build_topic()], by=ann, if_match=draft.etag)
     page = by_ann.get(reverse("topic", args=["orders.events"]))
     assert "Orders to payments 1.1 Draft" in text(page)
 

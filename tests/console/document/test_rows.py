@@ -2,14 +2,14 @@
 
 import pytest
 
-from registry.services.authoring import revisions
 from tests.console.browsing import form
 from tests.console.document.blocks import DESIGN, OpenBlock, load_revision, run_command
+from tests.drafts import save_section
 
 
 @pytest.fixture
 def block(draft, ann):
-    revisions.save_section(draft, "topics", [{"name": name} for name in "abc"], by=ann, if_match=draft.etag)
+    save_section(draft, "topics", [{"name": name} for name in "abc"], by=ann, if_match=draft.etag)
     return OpenBlock(ann, "topics")
 
 

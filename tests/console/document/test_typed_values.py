@@ -10,10 +10,10 @@ from console.document.sheet import Sheet
 from console.fields.specs import Spec, get_section_spec, get_specs
 from registry.design.record import SECTIONS, documents
 from registry.models import System
-from registry.services.authoring import revisions
 from tests import landscape
 from tests.console.browsing import browse
 from tests.console.document.blocks import OpenBlock, load_revision, read_text, run_command
+from tests.drafts import save_section
 
 pytestmark = pytest.mark.django_db
 CONTRACT = "contracts[payments-api]"
@@ -72,7 +72,7 @@ def test_names_are_split_on_lines_commas_and_semicolons(typed):
 
 def test_a_name_with_a_comma_survives_a_change_of_its_list(draft, ann):
     groups = ["a, b", "c;d", "e\\,f", "g\\"]
-    revisions.save_section(draft, "topics", [{"name": "a", "consumer_groups": groups}], by=ann, if_match=draft.etag)
+    save_section(draft, "topics", [{"name": "a", "consumer_groups": groups}], by=ann, if_match=draft.etag)
     block = OpenBlock(ann, "topics")
     block.save({"topics.0.consumer_groups": "new, " + block.fields["topics.0.consumer_groups"]})
     assert load_revision().record.topics[0].consumer_groups == ("new", *groups)

@@ -10,11 +10,12 @@ from model_bakery import baker
 from registry import models
 from registry.design.record import DesignRecord, documents
 from registry.services.accounts import tokens
-from registry.services.authoring import corrections, integrations, revisions
+from registry.services.authoring import corrections, integrations
 from registry.services.catalog import entries
 from registry.services.dependents import DEPENDENTS
 from registry.services.review import reviews, threads
 from tests.console.browsing import browse, form, text
+from tests.drafts import save_section
 
 PROPOSAL = "/integrations/orders-to-payments/discard/"
 PROPOSAL_API = "/api/v1/integrations/orders-to-payments"
@@ -187,7 +188,7 @@ def test_a_proposal_lists_its_open_review_and_then_its_signatures(review, ann, c
 
 
 def save(draft, by):
-    return revisions.save_section(draft, "consistency", {"model": "strong"}, by=by, if_match=draft.etag)
+    return save_section(draft, "consistency", {"model": "strong"}, by=by, if_match=draft.etag)
 
 
 def comment(draft, by):

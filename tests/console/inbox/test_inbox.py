@@ -13,10 +13,11 @@ from registry.dead_letters import ledger
 from registry.dead_letters import waiting_sources as services
 from registry.dead_letters.connecting import depths
 from registry.models import DeadLetter, Environment, Integration, Person, Review, Revision, Thread
-from registry.services.authoring import integrations, revisions
+from registry.services.authoring import integrations
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape, letters
 from tests.console.browsing import browse, text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
@@ -44,7 +45,7 @@ def visit_review(person: Person) -> None:
 def rewrite(review: Review, by: Person) -> Revision:
     reviews.withdraw(review, by=by, reason="A better text")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-    return revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=by, if_match=draft.etag)
+    return save_section(draft, "sla", {"rto": "PT2H"}, by=by, if_match=draft.etag)
 
 
 @pytest.mark.slow
@@ -70,7 +71,7 @@ def test_reply_by_any_coauthor_clears_the_thread_for_all_authors(
     draft: Revision, ann: Person, zoe: Person, cora: Person
 ) -> None:
     zoe.groups.add(landscape.get_group("lead-architects"))
-    draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=zoe, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT2H"}, by=zoe, if_match=draft.etag)
     thread = threads.open_thread(draft, path="sla", text="Is this so?", by=cora)
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, zoe)] == [1, 1]
     threads.reply(thread, text="It is.", by=zoe)

@@ -11,11 +11,11 @@ from django.utils import timezone
 
 from registry.models import ApprovalRule, Comment, Person, Review, Revision, SignOff, Thread, Visit
 from registry.services.accounts import delegations
-from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape
 from tests.console.browsing import markup
 from tests.console.document.blocks import parse
+from tests.drafts import save_section
 
 REVIEW_URL = "/integrations/orders-to-payments/review/"
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
@@ -143,7 +143,7 @@ def test_comment_markup_is_escaped(by_cora: Client, review: Review) -> None:
 def start_next_round(review: Review, ann: Person) -> Review:
     reviews.withdraw(review, by=ann, reason="A better text")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-    draft = revisions.save_section(draft, "consistency", {"model": "strong"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "consistency", {"model": "strong"}, by=ann, if_match=draft.etag)
     return submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Better")
 
 

@@ -7,11 +7,12 @@ from django.contrib.auth.models import Group
 from django.test import Client
 
 from registry.models import Comment, Notice, PendingComment, Person, Review, Revision, Role, Thread
-from registry.services.authoring import integrations, revisions
+from registry.services.authoring import integrations
 from registry.services.review import proposals, reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import markup, read_fragment_form, text
+from tests.drafts import save_section
 
 pytestmark = pytest.mark.slow
 
@@ -69,7 +70,7 @@ def test_invalid_pending_comment_blocks_sending_and_keeps_all(review: Review, co
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
     contracts = landscape.build_document()["contracts"]
     contracts[0]["policy"]["retry"] |= {"max_retries": 1}
-    revisions.save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
+    save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     response = client.post(COMMENTS, follow=True)
     assert RETRIES in text(response)
     assert (PendingComment.objects.count(), Thread.objects.count()) == (2, 0)
@@ -84,13 +85,13 @@ def test_a_viewed_section_stays_ticked_until_it_changes(review: Review, cora: Pe
     reviews.withdraw(review, by=ann, reason="Another purpose")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
     other = draft.document["overview"] | {"purpose": "Take money."}
-    draft = revisions.save_section(draft, "overview", other, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "overview", other, by=ann, if_match=draft.etag)
     second = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Second")
     assert client.get(REVIEW_URL).context["viewed"] == frozenset()
     client.post(f"{REVIEW_URL}viewed/", mark | {"review": str(second.pk)})
     client.post(f"{REVIEW_URL}viewed/", mark | {"review": str(second.pk), "viewed": "0"})
     assert client.get(REVIEW_URL).context["viewed"] == frozenset()
-    assert client.post(f"{REVIEW_URL}viewed/", mark | {"section": "nothing"}).status_code in (400, 409, 400)
+    assert client.post(f"{REVIEW_URL}viewed/", mark | {"section": "nothing"}).status_code in (400, 409)
     assert client.post(f"{REVIEW_URL}viewed/", mark | {"review": "x"}).status_code == 404
 
 

@@ -12,7 +12,7 @@ from django.test import Client
 from registry.models import Integration, Person, Release, Review, Revision, SignOff
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
-from tests import landscape
+from tests import drafts, landscape
 from tests.console.browsing import form, text
 from tests.queries import QueryLimit
 
@@ -42,7 +42,7 @@ SignInAs = Callable[[Person], Client]
 def save_section(draft: Revision, section: str, value: Any, *, by: Person) -> Revision:
     """Save another value for a section of the draft."""
     fresh = Revision.objects.select_related("integration").get(pk=draft.pk)
-    return revisions.save_section(fresh, section, value, by=by, if_match=fresh.etag)
+    return drafts.save_section(fresh, section, value, by=by, if_match=fresh.etag)
 
 
 # --- submitting -------------------------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@ from registry.services.authoring import description_updates, revisions
 from registry.services.review import reviews, submitting
 from tests.console.browsing import browse, text
 from tests.console.document.blocks import parse, read_text
+from tests.drafts import save_section
 
 REVIEW = "/integrations/orders-to-payments/review/"
 
@@ -17,7 +18,7 @@ def submit_again(review, by, **overview):
     if review.is_open:
         reviews.withdraw(review, by=by, reason="Not ready")
     draft = Revision.objects.get(pk=review.revision_id)
-    draft = revisions.save_section(draft, "overview", draft.document["overview"] | overview, by=by, if_match=draft.etag)
+    draft = save_section(draft, "overview", draft.document["overview"] | overview, by=by, if_match=draft.etag)
     reasons = {finding.key: "As agreed." for finding in revisions.list_findings(draft)}
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Again", justifications=reasons)
 

@@ -17,6 +17,7 @@ from registry.models.landscape import (
 )
 from registry.services.authoring import integrations
 from tests import landscape
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 Make = Callable[..., Integration]
@@ -69,7 +70,7 @@ def test_map_shows_the_version_in_force_over_a_draft(approved: Integration, ann:
     from registry.services.authoring import revisions
 
     draft = revisions.start_draft(approved, by=ann)
-    revisions.save_section(draft, "contracts", [], by=ann, if_match=draft.etag)
+    save_section(draft, "contracts", [], by=ann, if_match=draft.etag)
     [agreement] = list_agreements(MapFilters(), 10)
     assert [(contract.consumer, contract.provider) for contract in agreement.contracts] == [
         ("order-service", "payment-service")

@@ -14,6 +14,7 @@ from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.support import origin
 from tests import landscape
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -183,7 +184,7 @@ def test_a_release_is_found_by_its_etag(approved: Integration, ann: Person) -> N
 def test_audit_events_are_found_by_request_id(draft: Revision, ann: Person) -> None:
     request_id = str(uuid.uuid4())
     token = origin.current.set(origin.Origin(ip="192.0.2.1", request_id=request_id))
-    revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
+    save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     origin.current.reset(token)
     [hit] = search(request_id, ann).hits
     assert (hit.kind, hit.row) == ("act", Event.objects.first())

@@ -13,6 +13,7 @@ from registry.services import search_entries
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from tests import landscape
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 
@@ -60,7 +61,7 @@ def test_entries_cost_one_query_where_nothing_changed_and_at_most_four(draft: Re
 def test_words_are_indexed_once(draft: Revision, ann: Person) -> None:
     assert {"payments", "validation", "checkout", "order"} <= get_words()
     count = SearchWord.objects.count()
-    revisions.save_section(draft, "consistency", {"notes": "Payments and zebras."}, by=ann, if_match=draft.etag)
+    save_section(draft, "consistency", {"notes": "Payments and zebras."}, by=ann, if_match=draft.etag)
     assert SearchWord.objects.count() == count + 2
     assert {"zebras", "consistency", "notes", "and"} & get_words() == {"zebras", "consistency", "and"}
 

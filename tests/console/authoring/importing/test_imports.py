@@ -12,11 +12,11 @@ from django.urls import reverse
 
 from registry.formats.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
-from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
 from tests.api.authoring.test_imports import BODIES
 from tests.console.browsing import form, text
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
 from tests.registry.formats.importers.test_keyless_writes import PAYOUTS, describe, list_repeated_calls
@@ -156,7 +156,7 @@ def test_hostile_files_break_no_page(browser: Client, name: str, way: str) -> No
     else:
         data["text"] = content.decode("utf-8", "replace")
     page = browser.post(NEW, data)
-    assert page.status_code in (302, 400, 413, 400)
+    assert page.status_code in (302, 400, 413)
     if page.status_code == 302:
         assert browser.get(page["Location"]).status_code == 200
 
@@ -358,7 +358,7 @@ def test_concurrent_draft_save_requires_a_new_preview(
     browser: Client, integration: Integration, draft: Revision, ann: Person
 ) -> None:
     page = upload_file(browser, PAYMENTS, "payments.yaml", IMPORT_INTO_DRAFT)
-    revisions.save_section(draft, "overview", {"purpose": "Changed"}, by=ann, if_match=draft.etag)
+    save_section(draft, "overview", {"purpose": "Changed"}, by=ann, if_match=draft.etag)
     response = resubmit(browser, page, create="1")
     assert response.status_code == 409
     assert "Someone saved this draft in the meantime." in text(response)

@@ -9,6 +9,7 @@ from registry.design.record.base import Part
 from registry.design.rules import check, privacy
 from registry.services.authoring import revisions
 from tests import states
+from tests.drafts import save_section
 
 ADDRESS = "sftp://shop:Secr3tPass@sftp.example.com/out"
 DRAFT_FIX = "Write a placeholder such as <token>. If it is real, change it too, because others can read drafts."
@@ -77,7 +78,7 @@ def test_a_password_in_an_address_is_told_from_a_placeholder(text, is_secret):
 def test_a_secret_that_was_signed_has_to_be_changed(draft, ann, sign, monkeypatch):
     def save_purpose(revision, purpose):
         overview = documents.dump(revision.record.overview) | {"purpose": purpose}
-        return revisions.save_section(revision, "overview", overview, by=ann, if_match=revision.etag)
+        return save_section(revision, "overview", overview, by=ann, if_match=revision.etag)
 
     def list_fixes(revision):
         return [finding.fix for finding in revisions.list_findings(revision) if finding.code == "secret-in-record"]

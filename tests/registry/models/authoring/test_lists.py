@@ -10,10 +10,11 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.models import Contribution, Event, Integration, Page, Person, inbox, paginate
-from registry.services.authoring import integrations, revisions
+from registry.services.authoring import integrations
 from registry.services.review import submitting
 from registry.support.errors import Invalid
 from tests import landscape
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 
@@ -141,7 +142,7 @@ def test_inbox_lists_drafts_that_a_person_started_or_edited(
     with QueryLimit(1):
         assert [row.version for row in inbox.list_drafts(ann, limit=9)] == ["0.1"]
     assert inbox.list_drafts(ada, limit=9) == []
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
     assert [row.slug for row in inbox.list_drafts(ada, limit=9)] == [draft.integration.slug]
     assert inbox.list_drafts(mallory, limit=9) == []
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")

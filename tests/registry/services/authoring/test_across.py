@@ -17,6 +17,7 @@ from registry.services.authoring import across, integrations, lifecycle, revisio
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
 from tests import landscape as sample
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.strategies import records
 
@@ -71,7 +72,7 @@ def test_version_in_force_is_compared_instead_of_a_later_draft(
     draft = revisions.start_draft(approved, by=ann)
     contracts = sample.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 0
-    revisions.save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
+    save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     [finding] = list_cross_findings(above)
     assert [(other.title, other.state) for other in finding.others] == [("1.0 of orders-to-payments", "approved")]
     assert list_cross_findings(approved) == []
@@ -200,7 +201,7 @@ def test_the_migration_fills_what_a_save_writes(approved: Integration, ann: Pers
     draft = revisions.start_draft(approved, by=ann)
     contracts = sample.build_document()["contracts"]
     contracts[0]["policy"]["environments"] = [{"environment": "staging", "retry": {"max_retries": 9}}]
-    revisions.save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
+    save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     migration = importlib.import_module("registry.migrations.0010_calls")
     columns = ("revision", *migration.NUMBERS)
     before = list(IndexedContract.objects.order_by("id").values(*columns))

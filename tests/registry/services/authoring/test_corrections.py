@@ -11,6 +11,7 @@ from registry.services.review import reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import states
 from tests.console.browsing import browse, form, text
+from tests.drafts import save_section
 
 SLUG = "orders-to-payments"
 API = f"/api/v1/integrations/{SLUG}"
@@ -24,7 +25,7 @@ def verify_everything():
 def start_edit(integration, by, project="Typo"):
     draft = revisions.start_draft(integration, by=by)
     overview = draft.document["overview"] | {"project": project}
-    return revisions.save_section(draft, "overview", overview, by=by, if_match=draft.etag)
+    return save_section(draft, "overview", overview, by=by, if_match=draft.etag)
 
 
 def test_renaming_keeps_slug_signatures_and_served_settings(approved, ann):
@@ -70,7 +71,7 @@ def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
     browser = browse(ann)
     fields = form(browser.get(f"/integrations/{SLUG}/discard/"))
-    revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
+    save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     assert browser.post(f"/integrations/{SLUG}/discard/", fields).status_code >= 400
     with pytest.raises(Stale):
         corrections.discard_draft(draft, by=ann, if_match=draft.etag)
@@ -92,7 +93,7 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     discarded = Revision.objects.get(pk=review.revision_id)
     assert (discarded.state, SignOff.objects.filter(review=review).count()) == ("discarded", 1)
     with pytest.raises(Conflict, match="is discarded"):
-        revisions.save_section(discarded, "sla", {}, by=ann, if_match=discarded.etag)
+        save_section(discarded, "sla", {}, by=ann, if_match=discarded.etag)
     for page in ("", "changes/", "review/", "design/", "design/?revision=1.2", "diff/?to=1.1"):
         assert browse(ann).get(f"/integrations/{SLUG}/{page}", follow=True).status_code == 200, page
     assert [row["state"] for row in browse(ann).get(f"{API}/revisions").json()["items"]] == ["discarded", "approved"]

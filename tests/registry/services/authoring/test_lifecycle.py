@@ -39,6 +39,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from registry.support.errors import DomainError
 from tests import landscape
+from tests.drafts import save_section
 
 ARCHITECTS = ("ann", "ben")
 HOLDERS = {"consumer_lead": "cora", "provider_lead": "paul", "platform": "ivy", "approver": "zoe"}
@@ -154,7 +155,7 @@ class LifeCycle(RuleBasedStateMachine):
         value = {"model": model, "max_lag_seconds": lag}
         changes = draft.document.get("consistency") != value
         was_refused = self.is_refused(
-            revisions.save_section, draft, "consistency", value, by=self.people[by], if_match=draft.etag
+            save_section, draft, "consistency", value, by=self.people[by], if_match=draft.etag
         )
         assert was_refused == (by not in ARCHITECTS or self.model.state != "draft")
         if not was_refused and changes:
@@ -163,7 +164,7 @@ class LifeCycle(RuleBasedStateMachine):
     @rule(by=st.sampled_from(EVERYBODY))
     def write_over_a_stale_page(self, by: str) -> None:
         assert self.is_refused(
-            revisions.save_section, self.revision, "sla", {"rto": "PT9H"}, by=self.people[by], if_match='"0-stale"'
+            save_section, self.revision, "sla", {"rto": "PT9H"}, by=self.people[by], if_match='"0-stale"'
         )
 
     @rule(by=st.sampled_from(EVERYBODY))

@@ -12,6 +12,7 @@ from registry.models import IndexedFinding, IndexedTopic, Integration, Person, R
 from registry.services.authoring import integrations, rechecks, revisions
 from registry.services.catalog import entries as catalogs
 from tests import landscape
+from tests.drafts import save_section
 
 
 def list_indexed_findings(integration: Integration) -> list[tuple[str, str, int]]:
@@ -27,7 +28,7 @@ def list_slugs(**filters: Any) -> list[str]:
 def test_saving_counts_the_findings(draft: Revision, ann: Person) -> None:
     assert list_slugs(findings="error") == []
     parties = landscape.build_document()["parties"][:1]
-    draft = revisions.save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
     findings = revisions.list_findings(draft)
     integration = Integration.objects.get()
     by_severity = {severity: [finding for finding in findings if finding.severity == severity] for severity in Severity}
@@ -44,7 +45,7 @@ def test_saving_counts_the_findings(draft: Revision, ann: Person) -> None:
 def test_new_catalog_system_triggers_a_recheck(draft: Revision, ann: Person, ada: Person) -> None:
     parties = landscape.build_document()["parties"]
     parties[0]["system"] = "basket"
-    revisions.save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
+    save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
     before = list_indexed_findings(Integration.objects.get())
     assert rechecks.recheck() == 0
     catalogs.save_system(slug="basket", name="Basket", by=ada)

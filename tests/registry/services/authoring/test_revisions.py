@@ -20,6 +20,7 @@ from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
+from tests.drafts import save_section
 
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}
 WARNED = landscape.build_document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
@@ -68,7 +69,7 @@ def test_only_an_architect_writes(draft: Revision, ann: Person, mallory: Person)
     for action in (
         lambda: integrations.create(name="x", slug="x", by=mallory),
         lambda: revisions.save(draft, {}, by=mallory, if_match=draft.etag),
-        lambda: revisions.save_section(draft, "overview", {}, by=mallory, if_match=draft.etag),
+        lambda: save_section(draft, "overview", {}, by=mallory, if_match=draft.etag),
         lambda: submitting.submit(draft, by=mallory, if_match=draft.etag, change_note="x"),
         lambda: revisions.start_draft(draft.integration, by=mallory),
         lambda: lifecycle.retire(draft.integration, by=mallory, reason="Replaced"),
@@ -109,22 +110,12 @@ def test_saving_identical_content_changes_nothing(draft: Revision, ada: Person) 
 
 def test_stale_save_is_refused_with_the_current_document(draft: Revision, ann: Person) -> None:
     seen = draft.etag
-    current = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=seen)
+    current = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=seen)
     for stale in (seen, "", "*", '"1-"'):
         with pytest.raises(Stale) as refusal:
             revisions.save(draft, {}, by=ann, if_match=stale)
         assert refusal.value.current_etag == current.etag
         assert refusal.value.current_document == landscape.build_document(sla={"rto": "PT4H"})
-
-
-def test_one_section_is_saved_without_touching_the_others(draft: Revision, ann: Person) -> None:
-    saved = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
-    assert saved.document == landscape.build_document(sla={"rto": "PT4H"})
-    with pytest.raises(Invalid) as refusal:
-        revisions.save_section(draft, "sla", {"rto": "soon"}, by=ann, if_match=saved.etag)
-    assert [problem.path for problem in refusal.value.problems] == ["sla.rto"]
-    with pytest.raises(Invalid):
-        revisions.save_section(draft, "nonsense", {}, by=ann, if_match=saved.etag)
 
 
 def test_invalid_document_is_refused_by_field(draft: Revision, ann: Person) -> None:
@@ -261,7 +252,7 @@ def test_draft_of_a_retired_integration_cannot_be_saved_or_submitted(
     with pytest.raises(Conflict, match="retired"):
         revisions.save(draft, {}, by=ann, if_match=draft.etag)
     with pytest.raises(Conflict, match="retired"):
-        revisions.save_section(draft, "saga", {}, by=ann, if_match=draft.etag)
+        save_section(draft, "saga", {}, by=ann, if_match=draft.etag)
     with pytest.raises(Conflict, match="retired"):
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Once more")
 

@@ -10,9 +10,10 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.models import Integration, Person, Survey, SurveyFinding
-from registry.services.authoring import integrations, lifecycle, rechecks, revisions, surveys
+from registry.services.authoring import integrations, lifecycle, rechecks, surveys
 from registry.tasks import survey as task
 from tests import landscape
+from tests.drafts import save_section
 
 
 def list_survey_findings() -> list[tuple[str, str, str, list[str]]]:
@@ -62,7 +63,7 @@ def test_survey_repeats_only_after_a_change_or_an_interval(feeds: list[Integrati
     draft = feeds[1].current
     assert draft is not None
     topics = [{"name": "orders.events", "broker": "kafka", "partitions": 12}]
-    revisions.save_section(draft, "topics", topics, by=ann, if_match=draft.etag)
+    save_section(draft, "topics", topics, by=ann, if_match=draft.etag)
     second = surveys.run()
     assert first is not None
     assert second is not None

@@ -4,10 +4,10 @@ import pytest
 
 from registry.design.record import documents
 from registry.models import Event, IndexedParty, Integration, Membership, Person, ReleaseCounter, System, Team
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
+from tests.drafts import save_section
 
 
 def test_team_is_created_and_updated_by_slug(ada: Person, cora: Person, paul: Person) -> None:
@@ -38,7 +38,7 @@ def test_new_system_is_linked_to_records_that_name_it(integration: Integration, 
     draft = integration.current
     assert draft is not None
     parties = [{"role": "consumer", "system": "basket"}]
-    revisions.save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
+    save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
     system = catalogs.save_system(slug="basket", name="Basket", by=ada)
     assert IndexedParty.objects.get(system_slug="basket").system == system
 

@@ -16,6 +16,7 @@ from registry.services.review import submitting
 from registry.support import signing
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
+from tests.drafts import save_section
 
 
 def get_body(release: Release) -> bytes:
@@ -124,7 +125,7 @@ def test_rollback_is_shown_and_notifies_the_teams(
     approved: Integration, ann: Person, zoe: Person, sign: landscape.Signs
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     assert list_served() == {
         ("Production", "1.1", False),

@@ -16,6 +16,7 @@ from registry.services.monitoring.alerts import AlertReport
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, text
+from tests.drafts import save_section
 from tests.states import shared_fixture
 
 WITH_ROLL_BACK = pytest.mark.parametrize("roll_back_on_alert", [True], ids=["roll-back"])
@@ -41,7 +42,7 @@ def design_document(roll_back_on_alert: bool) -> dict[str, Any]:
 def second(just_now: None, approved: Integration, ann: Person, sign: landscape.Signs) -> Integration:
     """The integration, which now serves version 1.1."""
     draft = revisions.start_draft(approved, by=ann)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     assert get_served_version() == "1.1"
     return approved
@@ -196,7 +197,7 @@ def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
 ) -> None:
     for rto in ("PT4H", "PT5H"):
         draft = revisions.start_draft(approved, by=ann)
-        draft = revisions.save_section(draft, "sla", {"rto": rto}, by=ann, if_match=draft.etag)
+        draft = save_section(draft, "sla", {"rto": rto}, by=ann, if_match=draft.etag)
         sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     releases.publish(approved.revisions.get(major=1, minor=1), Environment.objects.get(slug="production"), by=zoe)
     report(oncall)

@@ -23,11 +23,11 @@ from registry.models import (
     SignOff,
 )
 from registry.services.accounts import delegations
-from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
+from tests.drafts import save_section
 
 Sign = Callable[..., None]
 LIGHT = {"author": 1, "platform": 1, "approver": 1}
@@ -187,7 +187,7 @@ def test_delegate_cannot_approve_own_or_holders_edits(draft: Revision, ann: Pers
     for person in (zoe, mia):
         person.groups.add(landscape.get_group("lead-architects"))
     delegate(zoe, mia)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=mia, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=mia, if_match=draft.etag)
     review = submit(draft, ann)
     with pytest.raises(NotAllowed):
         sign_as(review, "approver", mia)
@@ -301,7 +301,7 @@ def start_next_round(review: Review, by: Person, section: str, value: Any) -> Re
     """Start the next round, with a change in only this section."""
     reviews.withdraw(review, by=by, reason="A better text")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-    return submit(revisions.save_section(draft, section, value, by=by, if_match=draft.etag), by)
+    return submit(save_section(draft, section, value, by=by, if_match=draft.etag), by)
 
 
 def test_signature_is_carried_over_if_its_sections_are_unchanged(

@@ -12,6 +12,7 @@ from registry.services.catalog import entries
 from registry.services.review import approvals, reviews, submitting
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
+from tests.drafts import save_section
 
 pytestmark = pytest.mark.slow
 
@@ -68,7 +69,7 @@ def test_change_that_selects_a_lighter_rule_also_needs_the_old_rules_signatures(
     minimums = {"author": 1, "approver": 2}
     approvals.save_rule(name="Light", weight=10, minimums=minimums, threads_block=False, by=ada, **condition)
     draft = revisions.start_draft(approved, by=ann)
-    draft = revisions.save_section(draft, "overview", draft.document["overview"] | change, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "overview", draft.document["overview"] | change, by=ann, if_match=draft.etag)
     assert requirements.decide_requirement(approved.in_force, draft, ann) == {
         "rule": "Light",
         "previous_rule": "",

@@ -26,6 +26,7 @@ from registry.services.review import proposals, reviews, submitting, threads
 from registry.support import signing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
 from tests import landscape
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 Sign = Callable[..., None]
@@ -167,8 +168,8 @@ def test_contributor_since_the_last_approval_cannot_approve(
     """ann edits, zoe edits and ann submits. zoe is an approver, but can't approve her own changes."""
     zoe.groups.add(landscape.get_group("lead-architects"))
     ada.groups.add(landscape.get_group("approvers"))
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
-    draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
     with pytest.raises(NotAllowed, match="You edited this record since it was last approved"):
         reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash)
@@ -183,7 +184,7 @@ def restore_the_first(draft: Revision, by: Person) -> object:
 
 
 WAYS_TO_WRITE: dict[str, Callable[[Revision, Person], object]] = {
-    "a section": lambda draft, by: revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=by, if_match=draft.etag),
+    "a section": lambda draft, by: save_section(draft, "sla", {"rto": "PT4H"}, by=by, if_match=draft.etag),
     "the whole document": lambda draft, by: revisions.save(
         draft, landscape.build_document(sla={"rto": "PT4H"}), by=by, if_match=draft.etag
     ),
@@ -201,11 +202,11 @@ def test_contributor_to_any_earlier_round_cannot_approve(
     for rto in ("PT8H", "PT9H"):
         reviews.withdraw(review, by=ann, reason="Better")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-        draft = revisions.save_section(draft, "sla", {"rto": rto}, by=ann, if_match=draft.etag)
+        draft = save_section(draft, "sla", {"rto": rto}, by=ann, if_match=draft.etag)
         if rto == "PT8H":
             write(draft, zoe)
             draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-            draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
+            draft = save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
         review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
     with pytest.raises(NotAllowed, match="You edited this record since it was last approved"):
         reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash)
@@ -261,7 +262,7 @@ def test_a_closed_account_signs_nothing(review: Review, cora: Person) -> None:
 def test_a_signature_is_bound_to_the_text_that_was_seen(review: Review, ann: Person, cora: Person) -> None:
     reviews.withdraw(review, by=ann, reason="Better")
     draft = Revision.objects.get()
-    draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     second = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Better")
     with pytest.raises(Stale) as refusal:
         reviews.sign(second, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
@@ -332,7 +333,7 @@ def test_approval_bumps_major_or_minor_version_by_kind_of_change(
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
     contracts = [landscape.DOCUMENT["contracts"][0] | contract]
-    draft = revisions.save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
+    draft = save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     approved.refresh_from_db()
     assert approved.in_force is not None
@@ -360,7 +361,7 @@ def test_waiting_reviews_need_four_queries(
 
 def _submit_next_review(integration: Integration, by: Person, *, submit: Person, rto: str = "PT4H") -> Review:
     draft = revisions.start_draft(integration, by=by)
-    draft = revisions.save_section(draft, "sla", {"rto": rto}, by=by, if_match=draft.etag)
+    draft = save_section(draft, "sla", {"rto": rto}, by=by, if_match=draft.etag)
     return submitting.submit(draft, by=submit, if_match=draft.etag, change_note="Again")
 
 

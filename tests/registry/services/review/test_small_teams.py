@@ -15,6 +15,7 @@ from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
+from tests.drafts import save_section
 from tests.registry.services.review.test_required_signers import (
     ALL_FIVE,
     CONSUMER,
@@ -206,7 +207,7 @@ def test_a_restart_needs_an_administrator_and_a_reason(review, ann, ada):
 
 
 def test_only_an_external_system_needs_no_team(draft, ann, ada):
-    draft = revisions.save_section(draft, "parties", [CONSUMER, TEAMLESS_PROVIDER], by=ann, if_match=draft.etag)
+    draft = save_section(draft, "parties", [CONSUMER, TEAMLESS_PROVIDER], by=ann, if_match=draft.etag)
 
     def list_errors():
         return [finding.code for finding in revisions.list_findings(draft) if finding.severity == Severity.ERROR]
