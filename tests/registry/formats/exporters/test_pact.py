@@ -13,6 +13,7 @@ from pact.types import Message
 
 from registry.design.record import DesignRecord
 from registry.formats.exporters.pact import build_pacts, list_titles
+from tests.docs.blocks import find_block
 
 PAYMENT = {"paymentId": "pay_1", "amount": 12.5, "tags": ["new"]}
 EVENT = {"specversion": "1.0", "id": "1", "type": "order.placed", "source": "/orders", "data": {"orderId": "o-1"}}
@@ -118,6 +119,20 @@ def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_
             verifier.verify()
     expected = ["DELETE /v1/payments/paymentId", "GET /v1/payments/pay_1?full=1", "POST /v1/payments"]
     assert sorted(provider.requests) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("served", [{}], indirect=True)
+def test_the_example_of_the_manual_verifies_a_provider(served, tmp_path, monkeypatch):
+    url, provider = served
+    monkeypatch.chdir(tmp_path)
+    record = DesignRecord(contracts=RECORD.contracts)
+    [pact_file] = build_pacts(record)
+    Path(f"{pact_file.consumer}-{pact_file.provider}.json").write_text(pact_file.to_text(), encoding="utf-8")
+    example = find_block("services/test.md", "Verifier").text
+    assert "http://localhost:8080/v1" in example
+    exec(example.replace("http://localhost:8080/v1", url.replace("127.0.0.1", "localhost")), {})
+    assert len(provider.requests) == 3
 
 
 # Pact leaves the socket of its own server open.

@@ -1,0 +1,80 @@
+"""Every fenced block of the manual and the README is run or validated by a test, or this file says why it isn't."""
+
+import pytest
+
+from server.places import PROJECT
+from tests.docs import test_commands, test_curl, test_examples
+from tests.docs.blocks import BLOCKS, find_block, split_commands
+
+TESTED_ELSEWHERE = {
+    "tests/api/live/test_xds.py": [find_block("services/envoy.md")],
+    "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
+    "tests/registry/formats/exporters/test_pact.py": [find_block("services/test.md", "Verifier")],
+    "tests/sdk/test_kubernetes.py": [find_block("services/kubernetes.md", "kind: Pod")],
+    "tests/sdk/test_process_models.py": [block for block in BLOCKS if block.page == "services/processes.md"],
+    "tests/sdk/test_vendor_clients.py": [
+        find_block("services/vendor-clients.md", "import openai"),
+        find_block("services/vendor-clients.md", "import stripe"),
+        find_block("services/test.md", "import responses"),
+    ],
+}
+"""These tests read the blocks from their pages, and run them."""
+UNTESTED = {
+    "a diagram": [find_block("adr/0034-shared-limits.md")],
+    "one line of the reader's program, before and after an upgrade": [
+        block for block in BLOCKS if block.language == "diff"
+    ],
+    "a few lines of a program that uses another library": [
+        *(block for block in BLOCKS if block.page == "services/config-clients.md"),
+        find_block("reference/configuration-formats.md", "@Retry"),
+    ],
+    "changes the accounts of the reader's broker": [find_block("dead-letters/redis-streams.md")],
+}
+OTHER_PROGRAMS = {
+    *("apt-get", "install", "python3", "/opt/registry/1/bin/pip", "/etc/cron.daily/registry-backup"),
+    *(
+        "docker",
+        "kubectl",
+        "psql",
+        "rabbitmqadmin",
+        "rabbitmqctl",
+        "su",
+        "grep",
+        "printf",
+        "sed",
+        "deploy/make-secrets",
+    ),
+}
+"""They change the reader's machine or servers. Of a block that only runs these, just the shell's syntax is checked."""
+
+
+def runs_only_other_programs(block):
+    return block.is_shell and {words[0] for words in split_commands(block.script)} <= OTHER_PROGRAMS
+
+
+def classify(block):
+    if any(block in blocks for blocks in TESTED_ELSEWHERE.values()):
+        return "run elsewhere"
+    if block in test_curl.CALLS.values():
+        return "run with curl"
+    if block in (*test_examples.EXAMPLES.values(), *test_examples.RECORD_PARTS):
+        return "read or run by the product"
+    if block.is_settings:
+        return "loaded as settings"
+    if test_commands.has_checks(block):
+        return "parsed as commands"
+    if runs_only_other_programs(block):
+        return "only the shell's syntax"
+    if any(block in blocks for blocks in UNTESTED.values()):
+        return "untested"
+    return None
+
+
+def test_every_block_is_tested_or_has_a_reason():
+    assert [str(block) for block in BLOCKS if classify(block) is None] == []
+
+
+@pytest.mark.parametrize("path", TESTED_ELSEWHERE)
+def test_other_tests_read_the_pages_of_their_blocks(path):
+    source = (PROJECT / path).read_text("utf-8")
+    assert [str(block) for block in TESTED_ELSEWHERE[path] if block.page.partition("/")[2] not in source] == []
