@@ -43,7 +43,7 @@ TEXTS = {
         "Your account doesn't have permission for this.",
         "Ask an administrator if you need access.",
     ),
-    HTTPStatus.NOT_FOUND: ("Page not found", "It may have been moved or renamed.", "Check the address."),
+    HTTPStatus.NOT_FOUND: ("Page not found", "It may have been moved or renamed.", "Check the URL."),
     HTTPStatus.CONFLICT: (
         "This isn't possible right now",
         "Something has changed.",
@@ -54,7 +54,7 @@ TEXTS = {
 SERVER_ERROR = {
     "title": "Something went wrong on our side",
     "message": "Your changes were not saved. Try again. If it happens again, send the support team the time and the "
-    "address of this page.",
+    "URL of this page.",
 }
 UNAVAILABLE = {
     "title": "The registry is temporarily unavailable",

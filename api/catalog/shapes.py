@@ -94,7 +94,7 @@ class EventInBrief(Shape):
     type: str = Field(examples=["com.example.orders.order.placed.v1"])
     """The CloudEvents type."""
     names: list[str]
-    """The short names."""
+    """The slugs."""
     publishers: list[str]
     """The systems that publish it."""
     consumers: list[str]
@@ -116,7 +116,7 @@ class EventDeclaration(Declaration):
     """An event type as described in one design record."""
 
     name: str
-    """The short name."""
+    """The slug."""
     publisher: str
     """The system that publishes it."""
     consumers: list[str]

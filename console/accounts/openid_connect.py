@@ -158,5 +158,5 @@ def _describe_failure(error: Exception) -> str:
     if "invalid_client" in text or "unauthorized_client" in text:
         return f"The provider refuses the client. Check OIDC_CLIENT_ID, OIDC_CLIENT_SECRET and OIDC_CLIENT_AUTH. {text}"
     if "CERTIFICATE_VERIFY_FAILED" in text:
-        return f"The provider's certificate is not trusted. Name its authority in OUTGOING_CA_FILE. {text}"
+        return f"The provider's certificate is not trusted. Put its CA certificate in OUTGOING_CA_FILE. {text}"
     return text

@@ -22,7 +22,7 @@ ROLES = {
 
 
 class TeamNamesField(forms.CharField):
-    """Teams by their short names, if there are too many for checkboxes."""
+    """Teams by their slugs, if there are too many for checkboxes."""
 
     def prepare_value(self, value: Any) -> Any:
         return ", ".join(value) if isinstance(value, list) else value
@@ -44,7 +44,7 @@ class AccessForm(forms.Form):
         teams = list(Team.objects.values_list("slug", "name")[: MAX_CHECKBOXES + 1])
         for name, label in (("teams", "Member of"), ("leads", "Lead of")):
             if len(teams) > MAX_CHECKBOXES:
-                self.fields[name] = TeamNamesField(label=label, required=False, help_text="Short names, with commas.")
+                self.fields[name] = TeamNamesField(label=label, required=False, help_text="Slugs, with commas.")
             elif teams:
                 self.fields[name] = _build_checkboxes(label, teams)
         self.fields["is_external"] = forms.BooleanField(

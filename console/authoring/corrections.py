@@ -20,7 +20,7 @@ from registry.support.errors import Conflict
 
 
 class NameForm(forms.Form):
-    name = forms.CharField(max_length=200, help_text="Its short name, its links and its live settings stay.")
+    name = forms.CharField(max_length=200, help_text="Its slug, its links and its live settings stay.")
 
 
 class SeenForm(forms.Form):
@@ -36,7 +36,7 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
         if Integration.objects.filter(name__iexact=cleaned["name"]).exclude(slug=slug).exists():
             messages.warning(request, "Renamed. Another integration has this name too.")
         else:
-            messages.success(request, "Renamed. Its address stays the same.")
+            messages.success(request, "Renamed. Its URL stays the same.")
         return redirect("integration", slug)
 
     form = partial(NameForm, initial={"name": integration.name})

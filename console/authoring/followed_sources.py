@@ -21,7 +21,7 @@ from registry.support.errors import Conflict, DomainError, Invalid
 
 class SourceForm(forms.Form):
     url = forms.CharField(
-        label="Address",
+        label="URL",
         max_length=2_000,
         widget=forms.URLInput,
         help_text="A file on GitHub, GitLab, Bitbucket or Gitea, a subject of a Confluent Schema Registry, an artifact"
@@ -65,7 +65,7 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
     if form.is_valid() and (source := _try_follow(form, integration, by)):
         return _report_outcome(request, source)
     context = {
-        "title": "Follow a source",
+        "title": "Follow a URL",
         "lead": "Changes are saved to a draft in your name. Nothing is released without a review.",
         "crumb": Link(integration.name, build_list_url(slug)),
         "form": form,
@@ -98,11 +98,11 @@ def read_now(request: PageRequest, slug: str, key: int) -> HttpResponse:
 def unfollow(request: PageRequest, slug: str, key: int) -> HttpResponse:
     source = get_object_or_404(subject.find(slug).followed_sources, pk=key)
     followed_sources.unfollow(source, by=get_user(request))
-    messages.success(request, "The source is no longer followed.")
+    messages.success(request, "The URL is no longer followed.")
     return redirect(build_list_url(slug))
 
 
 def _report_outcome(request: PageRequest, source: FollowedSource) -> HttpResponse:
     level = messages.ERROR if source.outcome == FollowedSource.Outcome.FAILED else messages.SUCCESS
-    messages.add_message(request, level, source.detail or "The source has not changed.")
+    messages.add_message(request, level, source.detail or "The API description has not changed.")
     return redirect(build_list_url(source.integration.slug))

@@ -48,13 +48,13 @@ class NewIntegrationForm(forms.Form):
     provider_team = _build_text_field("Provider's team", list="teams", placeholder="If the system is new")
     is_external = forms.BooleanField(label="Another company runs the provider", required=False)
     start = _build_text_field("Kind")
-    address = _build_text_field("Address in production", placeholder="e.g. https://payments.example.com/v1")
+    address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
     name = _build_text_field("Name", placeholder="Made from the two systems")
-    slug = _build_text_field("Short name", "Part of links and of the settings URL. It can't be changed later.")
+    slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
     project = _build_text_field("Project")
-    copy = _build_text_field("Integration to copy", placeholder="Its short name", **{"data-ticks": "start-copy"})
+    copy = _build_text_field("Integration to copy", placeholder="Its slug", **{"data-ticks": "start-copy"})
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)

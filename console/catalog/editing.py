@@ -87,7 +87,7 @@ def _edit(
 
     def submit(cleaned: FormData) -> HttpResponse:
         cleaned["slug"] = cleaned["slug"] or derive_slug(cleaned["name"])
-        # For an administrator, the service would replace the values of an entry with this short name.
+        # For an administrator, the service would replace the values of an entry with this slug.
         if not instance and permissions.may_manage_catalog(by):
             _refuse_namesake(model, cleaned["name"], cleaned["slug"])
         save(**cleaned, by=by)
@@ -109,4 +109,4 @@ def _refuse_namesake(model: type[Model], name: str, slug: str) -> None:
     if namesake := model._default_manager.filter(name__iexact=name).first():
         raise Invalid([Problem("name", f"{namesake} has this name", fix)])
     if namesake := model._default_manager.filter(slug=slug).first():
-        raise Invalid([Problem("slug", f"{namesake} has this short name", fix)])
+        raise Invalid([Problem("slug", f"{namesake} has this slug", fix)])

@@ -49,14 +49,12 @@ def _build_code_field(label: str, help_text: str = "", *, max_length: int = 300)
 class BrokerForm(forms.Form):
     """A broker in one environment."""
 
-    slug = forms.CharField(
-        max_length=100, label="Short name", help_text=f"The name that design records use. {SLUG_HELP}"
-    )
+    slug = forms.CharField(max_length=100, label="Slug", help_text=f"The name that design records use. {SLUG_HELP}")
     environment = forms.ModelChoiceField(Environment.objects.all(), empty_label="Choose…")
     kind = forms.ChoiceField(choices=[("", "Choose…"), *Broker.Kind.choices])
     url = forms.CharField(
         max_length=500,
-        label="Address",
+        label="URL",
         help_text="Without user and password, such as amqps://rabbit.example.com:5671/orders.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
@@ -73,7 +71,7 @@ class BrokerForm(forms.Form):
         f"Instead of a typed password, where user:password is stored: env:{VARIABLE_PREFIX}… or"
         f" file:{settings.BROKER_SECRETS}/… For SQS and MSK, aws:default uses the registry's own AWS role.",
     )
-    authority = _build_code_field("Authority", "The PEM file of a private authority: file:/…")
+    authority = _build_code_field("CA certificate", "The PEM file of a private certificate authority: file:/…")
     client_certificate = _build_code_field("Client certificate", "A PEM file: file:/…")
     client_key = _build_code_field("Client key", "Only if it isn't in the certificate's file.")
     token_url = _build_code_field(
@@ -90,7 +88,7 @@ class BrokerForm(forms.Form):
     )
     schema_registry_url = _build_code_field(
         "Schema registry",
-        "For Avro and Protobuf messages. Apicurio's address ends in /apis/registry/v3 or v2.",
+        "For Avro and Protobuf messages. Apicurio's URL ends in /apis/registry/v3 or v2.",
         max_length=500,
     )
     schema_registry_credentials = _build_code_field(

@@ -54,7 +54,7 @@ BLOCKS = {
     "testing.pact": Block("Contract testing (Pact)", "pact", 3, "pact"),
     "testing.environments": Block("Test environments", "table", 3, "test-environments"),
     "testing.scenarios": Block("Test scenarios", "table", 3, "scenarios"),
-    "monitoring": Block("Automatic roll-back", "roll_back", 3, asked_for="never"),
+    "monitoring": Block("Automatic rollback", "roll_back", 3, asked_for="never"),
     "monitoring.metrics": Block("Key metrics", "table", 3, "metrics"),
     "monitoring.tracing": Block("Distributed tracing", "tracing", 3, "tracing"),
     "monitoring.alert_routes": Block("Alert routing", "table", 3, "alert-routes"),

@@ -39,7 +39,7 @@ CHOICES: dict[tuple[type[Part], str], str] = {
 
 
 def split_names(text: str) -> list[str]:
-    """Split a list of names. A space separates short names such as `web-shop ledger`, but not `Web shop`."""
+    """Split a list of names. A space separates slugs such as `web-shop ledger`, but not `Web shop`."""
     typed_names = []
     for entry in lists.split_values(text):
         are_slugs = "-" in entry and all(is_slug(word) for word in entry.split())

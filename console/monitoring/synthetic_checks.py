@@ -76,7 +76,7 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
         messages.success(request, f"{place} is checked within a minute.")
         return redirect(checks_url)
 
-    address = f"Address: {target.request.url}" if target.request else target.why_not
+    address = f"URL: {target.request.url}" if target.request else target.why_not
     context = {
         "title": f"Check {place}",
         "lead": f"At intervals, the registry {HELP[target.protocol][0]}. {address}",

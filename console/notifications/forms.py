@@ -19,7 +19,7 @@ class WebhookForm(forms.Form):
     )
     url = forms.CharField(
         max_length=2_000,
-        label="Address",
+        label="URL",
         help_text="An https URL that is reachable from the internet and responds with 2xx within ten seconds.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )

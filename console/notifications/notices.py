@@ -81,7 +81,10 @@ def set_mail(request: PageRequest) -> HttpResponse:
     """Turn notices by e-mail on or off."""
     wants_mail = MailForm.read(request)["wants_mail"]
     preferences.choose_mail(get_user(request), wants_mail=wants_mail)
-    messages.success(request, "Notices are also sent by e-mail." if wants_mail else "Notices are shown here only.")
+    if wants_mail:
+        messages.success(request, "Notifications are also sent by e-mail.")
+    else:
+        messages.success(request, "Notifications are shown here only.")
     return redirect("account")
 
 

@@ -29,7 +29,7 @@ def _build_text_area(label: str, help_text: str) -> forms.CharField:
 
 class ServerForm(forms.Form):
     url = forms.CharField(
-        label="Address",
+        label="URL",
         help_text="Of Prometheus, or of a server with its query API, such as Mimir, Thanos or VictoriaMetrics.",
         widget=forms.TextInput(attrs={"inputmode": "url", **CODE}),
     )
@@ -55,7 +55,7 @@ class ServerForm(forms.Form):
     removes_secret = forms.BooleanField(required=False, label="Remove the stored password or token")
     tenant = forms.CharField(required=False)
     tenant_header = forms.CharField(required=False, initial="X-Scope-OrgID")
-    authority = _build_text_area("Private authority", "Its certificate as PEM. Only this authority is trusted then.")
+    authority = _build_text_area("CA certificate", "In PEM format. If you enter one, no other CA is trusted.")
     calls_query = _build_text_area("Calls", "For example: sum by (client, server) (rate(calls_total[$window]))")
     errors_query = _build_text_area("Errors", "The same for the calls that failed.")
     latency_query = _build_text_area("Latency", "The rates of a histogram's buckets, with the label le in seconds.")

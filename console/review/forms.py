@@ -26,7 +26,7 @@ CONDITIONS = (
 
 
 class SlugListField(forms.CharField):
-    """Short names, separated by commas or spaces."""
+    """Slugs, separated by commas or spaces."""
 
     def __init__(self, *, label: str, help_text: str) -> None:
         super().__init__(label=label, help_text=f"{help_text} Empty: any.", required=False, max_length=5_000)
@@ -57,8 +57,8 @@ class ApprovalRuleForm(forms.Form):
     )
     criticalities = _build_checkboxes("Criticality", get_args(Criticality), labels.format_choice, "None selected: any.")
     types = _build_checkboxes("Type", get_args(IntegrationType), labels.format_choice, "None selected: any.")
-    systems = SlugListField(label="Systems", help_text="One of them is a party. Short names, with commas.")
-    teams = SlugListField(label="Teams", help_text="One of them signs for a party. Short names, with commas.")
+    systems = SlugListField(label="Systems", help_text="One of them is a party. Slugs, with commas.")
+    teams = SlugListField(label="Teams", help_text="One of them signs for a party. Slugs, with commas.")
     tags = SlugListField(label="Tags", help_text="The integration has one of them.")
     classifications = _build_checkboxes(
         "Data classification",

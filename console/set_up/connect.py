@@ -107,7 +107,7 @@ def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str,
     shell = [
         f"export REGISTRY_URL={shlex.quote(url)}",
         f"export REGISTRY_TOKEN={shlex.quote(secret)}",
-        *(["export PROVIDER_URL='paste the address of the provider here'"] if needs_address else []),
+        *(["export PROVIDER_URL='paste the URL of the provider here'"] if needs_address else []),
         f'curl -i -H "Authorization: Bearer $REGISTRY_TOKEN" "$REGISTRY_URL/api/v1/settings/{slug}"',
     ]
     python = [

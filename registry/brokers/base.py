@@ -124,7 +124,7 @@ class Tls:
 
 def refuse_management(path: str) -> NoReturn:
     raise UnsupportedOperation(
-        "RabbitMQ only lists queues through its management API. An administrator can add its address to the broker."
+        "RabbitMQ only lists queues through its management API. An administrator can add its URL to the broker."
     )
 
 

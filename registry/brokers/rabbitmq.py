@@ -159,7 +159,7 @@ class RabbitMQ(Broker):
         try:
             self.management.list_exchanges()
         except UnsupportedOperation:
-            return f"{rabbitmq_receipts.NO_COUNTS} An administrator can add its address to the broker."
+            return f"{rabbitmq_receipts.NO_COUNTS} An administrator can add its URL to the broker."
         except BrokerError as error:
             return f"{rabbitmq_receipts.NO_COUNTS} {error}"
         return ""

@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 from .base import BrokerError, UnsupportedOperation
 
-WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check its address in the broker's settings."
+WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check its URL in the broker's settings."
 KEYED_EXCHANGES = ("direct", "topic", "fanout")
 """These route by the key alone."""
 LIVE_COUNTS = "disable_stats=true&enable_queue_totals=true"

@@ -305,7 +305,7 @@ def _raise_if_busy(error: redis.ResponseError) -> None:
 def _describe_error(error: redis.ResponseError) -> str:
     if not isinstance(error, MovedError):
         return str(error)
-    return f"It is on another node of the cluster. Use that node as the broker's address: {error.host}:{error.port}."
+    return f"It is on another node of the cluster. Write that node into the broker's URL: {error.host}:{error.port}."
 
 
 def _write_members(fields: Fields) -> bytes:

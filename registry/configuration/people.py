@@ -94,7 +94,7 @@ def _validate(arguments: Fields) -> None:
         if role not in roles:
             refuse("roles", f"there is no role {role[:150]!r}", suggest(role, roles))
     if arguments["is_machine"] and arguments["email"]:
-        refuse("email", "is not for machine accounts", "Leave it out. Notices go to the owner.")
+        refuse("email", "is not for machine accounts", "Leave it out. Notifications go to the owner.")
     if arguments["owner"] and not arguments["is_machine"]:
         refuse("owner", "is only for machine accounts", "Leave it out, or set is_machine to true.")
 
@@ -107,5 +107,5 @@ def _create(arguments: Fields, access: people.Access, *, by: Person) -> Person:
     if arguments["is_machine"]:
         return machines.create(username=username, name=name, owner=arguments["owner"], access=access, by=by)
     if not arguments["email"]:
-        refuse("email", "is missing", "Add the address for the invitation.")
+        refuse("email", "is missing", "Add the e-mail address for the invitation.")
     return people.invite(username=username, name=name, email=arguments["email"], access=access, by=by)

@@ -94,7 +94,7 @@ def define(
         **fields,
     )
     if any(fields.get(name) for name in CONVENTIONS):
-        _require_reader(source, "set its conventions", by=by)
+        _require_reader(source, "set its header mapping", by=by)
     record_event("source.defined", source, {"broker": broker.slug, **fields}, by=by)
     return source
 
@@ -369,9 +369,9 @@ def _require_reader_to_show_more(source: DeadLetterSource, fields: dict[str, Any
     """What conventions find becomes part of causes, which people see without the right to read messages."""
     paths = {name: fields.get(name, getattr(source, name)) for name in CONVENTIONS}
     if any(path not in ("", getattr(source, name)) for name, path in paths.items()):
-        _require_reader(source, "set its conventions", by=by)
+        _require_reader(source, "set its header mapping", by=by)
     if any(paths.values()) and set(source.masked) - set(fields["masked"]):
-        _require_reader(source, "remove a mask while it has conventions", by=by)
+        _require_reader(source, "remove a mask while it has a header mapping", by=by)
 
 
 def _require_reader(source: DeadLetterSource, action: str, *, by: Person) -> None:

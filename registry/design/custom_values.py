@@ -41,7 +41,7 @@ class Definition:
             "choice": f"Choose one of: {', '.join(self.choices)}.",
             "number": "Write a number such as 1200 or 2.5.",
             "date": "Write a date such as 2027-03-31.",
-            "link": "Write an address that starts with https://.",
+            "link": "Write a URL that starts with https://.",
         }
         return fixes.get(self.kind, f"Write one line of up to {MAX_LENGTH} characters.")
 

@@ -124,7 +124,7 @@ class _QueryParser:
             return
         value = value.replace("-", "_") if FILTERS[name] else value
         if not _PLAIN_VALUE.fullmatch(value) or (FILTERS[name] and value not in FILTERS[name]):
-            allowed_values = ", ".join(FILTERS[name]) or "its short name"
+            allowed_values = ", ".join(FILTERS[name]) or "its slug"
             self.problems.append(f"{name}: takes {allowed_values}")
         else:
             self.marks[include].append(f"@{name}={value}")

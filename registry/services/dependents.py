@@ -76,7 +76,7 @@ _OF_PROPOSAL = (
     # Only its author may know who has written a comment that wasn't sent.
     Dependent(models.PendingComment, "revision__integration", "unsent comments on", "revision__integration__slug"),
     Dependent(models.Description, "integration", "API descriptions", "name"),
-    Dependent(models.FollowedSource, "integration", "followed sources of", "contract"),
+    Dependent(models.FollowedSource, "integration", "followed URLs of", "contract"),
     Dependent(models.Tagging, "integration", "its use of the tags", "tag__slug"),
     Dependent(models.ScenarioResult, "revision__integration", "test results", "scenario"),
     Dependent(models.SyntheticCheck, "integration", "synthetic checks in", OF_ENVIRONMENT),

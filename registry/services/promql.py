@@ -24,10 +24,8 @@ PAGE_TIMEOUT_S = 2.0
 TEST_TIMEOUT_S = 5.0
 MAX_ANSWER_SIZE = 64_000_000
 _MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
-_INVALID_URL = "PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090."
-_NOT_PROMETHEUS = (
-    "The answer is not from the API of Prometheus. Check the address, and whether a sign-in page is in front."
-)
+_INVALID_URL = "PROMETHEUS_URL is not a URL such as http://prometheus.example.com:9090."
+_NOT_PROMETHEUS = "The answer is not from the API of Prometheus. Check the URL, and whether a sign-in page is in front."
 
 
 class ServerError(Exception):

@@ -110,7 +110,7 @@ def explain_unknown_load(contract: Contract, environment: str, summary: Summary)
     limit = limits.requests_per_minute
     (peak, _) = find_peak(limits, "requests_per_minute", summary)
     if limit and not peak and summary.peak_per_minute >= NEAR_LIMIT * limit:
-        return "The limit is for each instance, and the source doesn't tell instances apart."
+        return "The limit is for each instance, and the metric doesn't tell instances apart."
     return ""
 
 
@@ -178,7 +178,7 @@ def _compare_errors(sla: ServiceLevels, summary: Summary) -> Iterator[Difference
 def explain_unknown_latency(contract: Contract, environment: str, sla: ServiceLevels, summary: Summary) -> str:
     """Return why the timeouts and the latency level can be neither confirmed nor contradicted, or ""."""
     if summary.timed_calls < MIN_CALLS:
-        return "The source has no usable histogram, so timeouts and latency weren't compared."
+        return "The metric has no usable histogram, so timeouts and latency weren't compared."
     policy = contract.policy.for_environment(environment)
     for part, name in TIMEOUTS:
         timeout_ms = getattr(getattr(policy, part), name)

@@ -66,7 +66,7 @@ def _estimate_timeout(pointer: str, label: str, timeout_ms: int | None, summary:
     setting = _format_setting(timeout_ms, "ms")
     p99 = summary.estimate_p99_ms()
     if p99 is None:
-        return Estimate(pointer, label, setting, "Latency not observed", precision="The source has no histogram.")
+        return Estimate(pointer, label, setting, "Latency not observed", precision="The metric has no histogram.")
     if summary.timed_calls < MIN_CALLS:
         return Estimate(pointer, label, setting, "Latency not observed", precision="There were too few calls.")
     if timeout_ms is None:

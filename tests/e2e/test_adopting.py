@@ -43,7 +43,7 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
         use("link", "Inbox")
         use("link", "Connect telemetry")
         use("link", "Connect Production")
-        use("field", "Address", url)
+        use("field", "URL", url)
         use("button", "Save")
         expect(page.get_by_text("Saved.")).to_be_visible()
         telemetry.run_worker(shapes.NOW)

@@ -100,7 +100,7 @@ def create_integration(page, address, *, is_external=False):
     page.get_by_label("Consumer's team").fill("Shop")
     if is_external:
         page.get_by_label("Another company runs the provider").check()
-    page.get_by_label("Address in production").fill(address)
+    page.get_by_label("URL in production").fill(address)
     page.get_by_label("Criticality").select_option("high")
     expect(page.get_by_placeholder("Web shop to Stripe")).to_be_visible()
     page.get_by_role("button", name="Continue").click()

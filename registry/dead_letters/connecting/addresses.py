@@ -54,7 +54,7 @@ def parse(kind: str, url: str) -> Address:
     try:
         hosts, parts = _split_hosts(url)
     except ValueError:
-        raise InvalidAddress("is not an address", fix) from None
+        raise InvalidAddress("is not a URL", fix) from None
     if "@" in hosts:
         raise InvalidAddress(
             "contains a password",
@@ -63,7 +63,7 @@ def parse(kind: str, url: str) -> Address:
     if parts.scheme == SOCKET and description.socket_address:
         address_format = description.socket_address
     if parts.scheme not in address_format.ports:
-        raise InvalidAddress(f"is not an address of {description.label}", fix)
+        raise InvalidAddress(f"is not a URL of {description.label}", fix)
     endpoints = _parse_endpoints(hosts, address_format, parts.scheme)
     if "#" in url:
         raise InvalidAddress(
@@ -101,11 +101,11 @@ def _parse_endpoint(netloc: str, default_port: int, fix: str) -> Endpoint:
         parts = urlsplit(f"//{netloc}")
         host, port = parts.hostname or "", parts.port or default_port
     except ValueError:
-        raise InvalidAddress("is not an address", fix) from None
+        raise InvalidAddress("is not a URL", fix) from None
     if not host:
         raise InvalidAddress("has no host", fix)
     if not HOST.fullmatch(host):
-        raise InvalidAddress("is not an address", fix)
+        raise InvalidAddress("is not a URL", fix)
     return Endpoint(host, port)
 
 

@@ -294,8 +294,8 @@ def _validate_http_url(validator: Validator, path: str, value: str) -> str:
     url = validator.clean_line(path, value, max_length=500, required=False)
     problem = outgoing_http.check_url(url.replace("http://", "https://", 1)) if url else ""
     if problem or "?" in url or not url.isascii():
-        fix = "Write an address such as https://example.com/path, without user and password."
-        validator.add_error(path, problem or "is not a plain address", fix)
+        fix = "Write a URL such as https://example.com/path, without user and password."
+        validator.add_error(path, problem or "is not a plain URL", fix)
     return url
 
 
@@ -308,9 +308,9 @@ def _validate_login(validator: Validator, kind: str, fields: dict[str, Any]) -> 
     description = BROKERS[kind]
     login = description.choose_login(address.options)
     if fields["credentials"].startswith(AWS_PREFIX) and login is not Login.AWS:
-        validator.add_error("credentials", "are for AWS", "Use them with SQS, or with sasl=AWS_MSK_IAM in the address.")
+        validator.add_error("credentials", "are for AWS", "Use them with SQS, or with sasl=AWS_MSK_IAM in the URL.")
     if fields["token_url"] and login is not Login.OAUTH:
-        validator.add_error("token_url", "is not used", "Leave it empty, or add sasl=OAUTHBEARER to a Kafka address.")
+        validator.add_error("token_url", "is not used", "Leave it empty, or add sasl=OAUTHBEARER to a Kafka URL.")
     if fields["management_url"] and not description.has_management_api:
         validator.add_error("management_url", "is only for RabbitMQ", "Leave it empty.")
     if fields["token_scope"] and not fields["token_url"]:
@@ -353,4 +353,4 @@ def _parse_address(broker: Broker) -> Address:
     try:
         return addresses.parse(broker.kind, broker.url if "://" in broker.url else f"{broker.kind}://{broker.url}")
     except InvalidAddress as error:
-        raise BlockedConnectionError(f"The broker's address {error.what}. {error.fix}") from None
+        raise BlockedConnectionError(f"The broker's URL {error.what}. {error.fix}") from None

@@ -73,7 +73,7 @@ class _Client:
         try:
             return json.loads(self.fetch_text(path))
         except (ValueError, RecursionError):
-            raise UnavailableSchema("The schema registry's answer is not JSON. Check its address.") from None
+            raise UnavailableSchema("The schema registry's answer is not JSON. Check its URL.") from None
 
 
 class _ConfluentClient(_Client):
@@ -118,5 +118,5 @@ def _quote(entry: dict[str, Any], name: str) -> str:
 
 def _require_text(text: Any) -> str:
     if not isinstance(text, str) or not text.strip() or text.lstrip().startswith("<") or not is_storable(text):
-        raise UnavailableSchema("The schema registry's answer is not a schema. Check its address.")
+        raise UnavailableSchema("The schema registry's answer is not a schema. Check its URL.")
     return text

@@ -31,7 +31,7 @@ def diagnose(address: Address, description: Description, tls: Tls) -> str:
         if address.is_tls:
             return cause
         if uses_tls:
-            return f"The broker uses TLS on this port. Begin its address with {description.address.tls_scheme}://."
+            return f"The broker uses TLS on this port. Begin its URL with {description.address.tls_scheme}://."
     return ""
 
 
@@ -62,7 +62,7 @@ def _explain_certificate(error: ssl.SSLCertVerificationError, host: str) -> str:
     if error.verify_code == EXPIRED:
         return "The broker's certificate has expired."
     if error.verify_code in UNKNOWN_AUTHORITIES:
-        return "The broker's certificate is from an authority that is not trusted. Name its file under Authority."
+        return "The broker's certificate is from a CA that is not trusted. Name the CA's file under CA certificate."
     return f"The broker's certificate is not valid: {error.verify_message}."
 
 
@@ -74,5 +74,5 @@ def _explain_alert(error: OSError, tls: Tls) -> str:
 
 def _explain_client_refusal(tls: Tls) -> str:
     if tls.certificate_file:
-        return "The broker ends the TLS connection. Check that it trusts the client certificate's authority."
+        return "The broker ends the TLS connection. Check that it trusts the client certificate's CA."
     return "The broker ends the TLS connection. It probably requires a client certificate."

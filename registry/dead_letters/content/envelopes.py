@@ -144,5 +144,5 @@ def _decode_base64(text: bytes) -> bytes:
         return base64.b64decode(digits + b"=" * (-len(digits) % 4), altchars=b"-_", validate=True)
     except binascii.Error:
         raise Conflict(
-            "The original message in its envelope is not Base64.", "Check the source's conventions."
+            "The original message in its envelope is not Base64.", "Check the source's header mapping."
         ) from None

@@ -85,7 +85,7 @@ def _parse_own(header_fields: HeaderFields, names: Mapping[str, str]) -> Failure
         died_at=parse_time(_drop_fraction(header_fields.get_text(names["failed_at_header"]))),
         event_type=header_fields.get_text(names["event_type_header"]),
     )
-    return failure if failure == NO_FAILURE else replace(failure, families=("the source's conventions",))
+    return failure if failure == NO_FAILURE else replace(failure, families=("the source's header mapping",))
 
 
 def _drop_fraction(time_text: str) -> str:

@@ -40,7 +40,7 @@ class ClosedEnvelope(Conflict):
     def __init__(self, problem: str, location: envelopes.Location) -> None:
         super().__init__(
             problem,
-            "Name the original message in the source's conventions, or choose to send whole envelopes.",
+            "Name the original message in the source's header mapping, or choose to send whole envelopes.",
         )
         self.location = location
 

@@ -216,7 +216,7 @@ REQUIREMENTS = (
     Requirement("authentication-missing", Authentication, ("type",),                                  "SABF", "EEEW",
            "Consumers need to know how to authenticate. If no authentication is needed, choose none."),
     Requirement("token-endpoint-missing", Authentication, ("token_endpoint",),                        "SABF", "EEEE",
-           "OAuth 2 client credentials are exchanged for a token at an endpoint. Its address is required to get a token.", _has_token_endpoint),
+           "OAuth 2 client credentials are exchanged for a token at an endpoint. Its URL is required to get a token.", _has_token_endpoint),
     Requirement("rotation-missing",   Authentication, ("rotation_period", "rotation_process"),        "SABF", "EWHH",
            "Without planned rotation, replacing leaked credentials causes an outage.", _has_secret),
     Requirement("base-url-missing",   Contract,       ("base_urls",),                                 "SABF", "EEWW",

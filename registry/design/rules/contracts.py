@@ -266,12 +266,12 @@ def check_base_url_shared(place: Place[Contract]) -> RuleResults:
     Bad: staging and production both at https://payments.example.com. Good: staging at
     https://payments.staging.example.com.
 
-    Give each environment its own address.
+    Give each environment its own URL.
     """
     counts = Counter(base_url.url.rstrip("/").lower() for base_url in place.part.base_urls if base_url.url)
     for url, count in counts.items():
         if count > 1:
-            yield "base_urls", f"{count} environments use {url}.", "Give each environment its own address."
+            yield "base_urls", f"{count} environments use {url}.", "Give each environment its own URL."
 
 
 @rule("settings-undistinguished", Severity.HINT, "Same settings in test environments and production", on=Contract)

@@ -31,13 +31,13 @@ def _is_rate_limited(response: outgoing_http.Response) -> bool:
 def _refuse_response(response: outgoing_http.Response, name: str) -> NoReturn:
     status = response.status
     if status == 404:
-        refuse("was not found (404)", "Check the address. A private repository needs a token.", name)
+        refuse("was not found (404)", "Check the URL. A private repository needs a token.", name)
     if status in (401, 403):
         refuse(f"access was refused ({status})", "Enter a token that can read it.", name)
     if 300 <= status < 400:
-        refuse(f"redirects ({status}), perhaps to a sign-in page", "Enter a token, or the final address.", name)
+        refuse(f"redirects ({status}), perhaps to a sign-in page", "Enter a token, or the final URL.", name)
     if _WEB_PAGE.match(response.body[:1_000]) and status < 300:
-        fix = "Enter a token, or the address of the raw file."
+        fix = "Enter a token, or the URL of the raw file."
         refuse("line 1: is a web page, such as a sign-in page, and not the file", fix, name)
     refuse(f"the server answered {status}", "Try again later.", name)
 
@@ -96,7 +96,7 @@ class Client:
         except outgoing_http.BlockedAddressError as error:
             refuse(str(error), "Ask the operator to add its network to SOURCE_NETWORKS.", name)
         except outgoing_http.RequestError as failure:
-            refuse(f"could not be fetched ({failure})", "Check the address, or try again later.", name)
+            refuse(f"could not be fetched ({failure})", "Check the URL, or try again later.", name)
         if _is_rate_limited(response):
             fix = "Try again later. Requests with a token usually have a higher limit."
             refuse(f"the server's rate limit is reached ({response.status})", fix, name)

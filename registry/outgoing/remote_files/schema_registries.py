@@ -62,7 +62,7 @@ def _fetch_confluent(client: Client, base: str, key: Key) -> _Schema:
     _, subject, version = (quote(part, safe="") for part in key)
     response = as_dict(client.fetch_json(f"{base}/subjects/{subject}/versions/{version}", key[1]))
     if not isinstance(response.get("schema"), str):
-        refuse("the response contains no schema", "Check that this is the address of a subject.", key[1])
+        refuse("the response contains no schema", "Check that this is the URL of a subject.", key[1])
     kind = as_text(response.get("schemaType")) or "AVRO"
     return _Schema(kind, response["schema"].encode(), _parse_references(response.get("references"), "subject"))
 
@@ -77,7 +77,7 @@ def _fetch_apicurio(client: Client, base: str, key: Key) -> _Schema:
         metadata = "/meta" if version == "latest" else f"/versions/{version}/meta"
     response = as_dict(client.fetch_json(artifact + metadata, key[1]))
     if not (number := as_text(response.get("version"))):
-        refuse("the response names no version", "Check that this is the address of an artifact.", key[1])
+        refuse("the response names no version", "Check that this is the URL of an artifact.", key[1])
     version_url = f"{artifact}/versions/{quote(number, safe='')}"
     return _Schema(
         as_text(response.get("artifactType") or response.get("type")),

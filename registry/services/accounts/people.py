@@ -241,6 +241,6 @@ def _lock_other_person(person: Person, *, by: Person) -> Person:
 
 def _require_reachable(email: str) -> None:
     if not settings.PUBLIC_URL:
-        raise Conflict("Invitations need the address of the registry.", "Ask the operator to set PUBLIC_URL.")
+        raise Conflict("Invitations need the URL of the registry.", "Ask the operator to set PUBLIC_URL.")
     if not email:
         raise Conflict("This account has no e-mail address.", "A superuser can add one at /admin/.")

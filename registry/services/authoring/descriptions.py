@@ -75,7 +75,7 @@ def remove(draft: Revision, name: str, *, by: Person) -> None:
     if description is None:
         return
     if locked_draft.integration.followed_sources.filter(contract=name).exists():
-        raise Conflict(f"{name} is read from a source.", "Stop following the source first.")
+        raise Conflict(f"{name} is read from a URL.", "Stop following the URL first.")
     _delete(locked_draft, name)
     Description.objects.create(
         integration=locked_draft.integration,

@@ -110,7 +110,7 @@ def _claim() -> FollowedSource | None:
 def _read(source: FollowedSource, *, by: Person) -> None:
     try:
         if not (by.is_active and permissions.may_change(by) and permissions.may_edit(by, source.integration)):
-            raise NotAllowed(f"{by.name} can no longer edit this integration.", "Follow the address again yourself.")
+            raise NotAllowed(f"{by.name} can no longer edit this integration.", "Follow the URL again yourself.")
         descriptions = _fetch(source)
         with transaction.atomic():
             locks.lock_integration(source.integration_id)
@@ -137,7 +137,7 @@ def _apply(source: FollowedSource, descriptions: list[importers.Description], *,
     try:
         draft = description_updates.apply(source.integration, descriptions, by=by)
     except Conflict as error:
-        return Outcome.WAITING, f"The source has changed. {error.message}"
+        return Outcome.WAITING, f"The API description has changed. {error.message}"
     return (Outcome.CHANGED, f"The change was saved to draft {draft.version}.") if draft else (Outcome.UNCHANGED, "")
 
 
@@ -163,7 +163,7 @@ def _validate_source(url: str, credential: str, schedule: str, selection: Select
         "is too long" if len(url) > 2_000 else ""
     ):
         validator.add_error(
-            "url", url_problem, "Enter an address that begins with https://, and the token in its own field."
+            "url", url_problem, "Enter a URL that begins with https://, and the token in its own field."
         )
     elif any(name.lower().endswith(SECRET_PARAMETERS) for name, _ in parse_qsl(urlsplit(url).query)):
         validator.add_error(
@@ -184,10 +184,10 @@ def _refuse_conflicts(integration: Integration, source: FollowedSource) -> None:
         raise Conflict(f"{integration.name} is retired and can't be changed.", "Create a new integration.")
     others = list(integration.followed_sources.exclude(url=source.url).values_list("contract", flat=True))
     if len(others) >= MAX_SOURCES:
-        raise Conflict(f"An integration can follow {MAX_SOURCES} sources.", "Stop following one first.")
+        raise Conflict(f"An integration can follow {MAX_SOURCES} URLs.", "Stop following one first.")
     if source.contract and source.contract in others:
-        fix = "Stop following that source, or enter another name."
-        raise Invalid([Problem("contract", f"another source is followed for {source.contract}", fix)])
+        fix = "Stop following that URL, or enter another name."
+        raise Invalid([Problem("contract", f"another URL is followed for {source.contract}", fix)])
 
 
 def _compute_due_time(schedule: str) -> datetime | None:

@@ -166,7 +166,7 @@ class _Resolver:
     def _require_slug(self, path: str, name: str) -> str:
         slug = derive_slug(name)
         if not slug:
-            self.validator.add_error(path, "gives no short name", "Use letters, or add it in the catalog first.")
+            self.validator.add_error(path, "gives no slug", "Use letters, or add it in the catalog first.")
         return slug
 
 
@@ -176,6 +176,6 @@ def _find(model: type[Entry], name: str, path: str) -> Entry | None:
     rows = model._default_manager
     matches = list(rows.filter(slug=name) or rows.filter(name__iexact=name) or rows.filter(slug=derive_slug(name)))
     if len(matches) > 1:
-        fix = f"Type its short name: {' or '.join(match.slug for match in matches)}."
+        fix = f"Type its slug: {' or '.join(match.slug for match in matches)}."
         raise Invalid([Problem(path, "is in the catalog more than once", fix)])
     return matches[0] if matches else None

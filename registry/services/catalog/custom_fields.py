@@ -51,7 +51,7 @@ def save(
     validator.raise_if_invalid()
     before = dict(CustomField.objects.select_for_update().filter(slug=slug).values(*after).first() or {})
     if before and (before["subject"], before["kind"]) != (subject, kind):
-        raise Conflict(f"{slug} exists with another type or subject.", "Choose another short name.")
+        raise Conflict(f"{slug} exists with another type or subject.", "Choose another slug.")
     if not before and CustomField.objects.count() >= MAX_FIELDS:
         raise Conflict(f"There are {MAX_FIELDS} custom fields already.", "Delete one first.")
     field, _ = CustomField.objects.update_or_create(slug=slug, defaults=after)

@@ -405,7 +405,7 @@ def notify_source_read(source: FollowedSource) -> None:
     _notify(
         filter(None, (source.followed_by, integration.owner)),
         f"description.{source.outcome}",
-        f"Source {source.outcome}: {integration.name}",
+        f"API description {source.outcome}: {integration.name}",
         f"{source.url}\n\n{source.detail}",
         build_path("design", integration.slug) + "#descriptions",
     )

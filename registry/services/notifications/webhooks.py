@@ -50,9 +50,7 @@ def save(
     url = str(fields["url"])
     keeps_url = bool(row.sealed_url) and url == row.url
     if row.is_chat and not settings.PUBLIC_URL:
-        validator.add_error(
-            "format", "needs the address of the registry for links", "Ask the operator to set PUBLIC_URL."
-        )
+        validator.add_error("format", "needs the URL of the registry for links", "Ask the operator to set PUBLIC_URL.")
     if not keeps_url and HIDDEN in url:
         validator.add_error("url", "is shortened", "Paste the whole URL.")
     elif not keeps_url and (url_problem := outgoing_http.check_url(url, settings.WEBHOOK_NETWORKS)):

@@ -58,4 +58,4 @@ def _list_rows(server: TelemetryServer, traffic: Traffic, reason: str) -> Iterat
             yield *names, reason, reading.calls_per_minute
         elif pair.source not in traffic.counting_sources:
             counted_by = describe_sources(traffic.counting_sources)
-            yield *names, f"Another source counts this pair: {counted_by}.", reading.calls_per_minute
+            yield *names, f"Another metric counts this pair: {counted_by}.", reading.calls_per_minute

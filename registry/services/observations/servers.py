@@ -57,7 +57,7 @@ def connect(
     validator = Validator()
     cleaned = _clean(validator, connection)
     if secret is None and server.sealed_secret and cleaned.url != server.url:
-        validator.add_error("secret", "is not sent to a new address", "Enter it again, or remove it.")
+        validator.add_error("secret", "is not sent to a new URL", "Enter it again, or remove it.")
     if secret is not None:
         server.sealed_secret = _seal(validator, secret, is_token=not cleaned.username)
     elif server.sealed_secret and server.username and not cleaned.username:
@@ -133,7 +133,7 @@ def _clean_url(validator: Validator, text: str) -> str:
     problem = outgoing_http.check_url(re.sub("^http:", "https:", url))
     if problem or "?" in url or " " in url or not url.isascii() or not url.startswith(("http:", "https:")):
         fix = "Write it like https://prometheus.example.com. A password belongs under Access."
-        validator.add_error("url", problem or "is not the address of a server", fix)
+        validator.add_error("url", problem or "is not the URL of a server", fix)
     return re.sub(r"(?:/api/v1(?:/query)?|/graph|/query)?/*$", "", url, count=1)
 
 

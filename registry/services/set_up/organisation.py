@@ -202,7 +202,7 @@ def _validate_environments(validator: Validator, titles: Sequence[str]) -> dict[
         title = validator.clean_line("environments", text, max_length=100)
         slug = names.slugify(title)
         if not slug:
-            validator.add_error("environments", f"no short name can be made from {title[:100]}", "Use Latin letters.")
+            validator.add_error("environments", f"no slug can be made from {title[:100]}", "Use Latin letters.")
         elif slug in names_by_slug:
             validator.add_error("environments", f"names {slug} twice", "Remove one.")
         names_by_slug[slug] = title

@@ -41,7 +41,7 @@ def test_team_field_switches_from_menu_to_text_with_many_teams(by_ada: Client, c
     page = by_ada.get(edit).content.decode()
     assert '<option value="checkout"' not in page
     assert re.search(r'<input type="text" name="team" value="checkout"[^>]* id="id_team"', page)
-    assert "Enter the short name. The team's leads sign for this system." in unescape(page)
+    assert "Enter the slug. The team's leads sign for this system." in unescape(page)
     assert by_ada.post(edit, {"name": "Orders", "team": "team-7"}).status_code == 302
     assert System.objects.get(slug="order-service").team == Team.objects.get(slug="team-7")
     for wrong in ("nothing", "\x00", "team-7 "):
@@ -73,7 +73,7 @@ def test_a_new_entry_gets_a_short_name_and_never_replaces_another(by_ada, model)
     for name, slug, taken in (
         ("gift cards", "", "name"),
         ("Gift Cards", "cards", "name"),
-        ("Vouchers", "gift-cards", "short name"),
+        ("Vouchers", "gift-cards", "slug"),
     ):
         response = by_ada.post(address, {"name": name, "slug": slug, "position": "4"})
         assert response.status_code == 400 and f"Gift Cards has this {taken}." in response.text

@@ -98,7 +98,7 @@ def test_stored_and_new_messages_are_read_by_the_conventions(source, cora):
     assert stored[0].group == stored[1].group != stored[2].group
     assert (stored[0].message, stored[0].group.location) == (f"No account for {HIDDEN}", "shop.Bill.run")
     page = text(browse(cora).get(reverse("letter", args=[stored[0].pk])))
-    assert "Reported by the source's conventions" in page
+    assert "Reported by the source's header mapping" in page
     assert "ann@example.com" not in page
 
 

@@ -51,7 +51,7 @@ def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, lett
     dialog = open_dialog(ops_on_call, source, group=letter.group_id)
     assert f"Ask an administrator or a lead of {source.owner.name} to set a destination" in text(dialog)
     page = follow(ops_on_call, dialog, "set a destination")
-    assert "Send them the address of this page" in text(page)
+    assert "Send them a link to this page" in text(page)
     saved = submit(paul, page, "add", topic=RETRY)
     assert f"{RETRY} is a destination now" in text(saved) and "Back to the retry" not in text(saved)
     send(ops_on_call, send(ops_on_call, follow(ops_on_call, page, "Back to the retry"), **{"to:none": RETRY}))
@@ -98,9 +98,9 @@ def test_a_way_back_that_leads_elsewhere_is_ignored(source, lead, target):
 def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, letter, lead, ops_on_call):
     letter_url, source_url = reverse("letter", args=[letter.pk]), reverse("source", args=[source.pk])
     for url in (source_url, reverse("cause", args=[source.pk, letter.group_id]), letter_url):
-        assert "to name yours under Conventions" in text(browse(ops_on_call).get(url))
-        assert "for the error and the origin under Conventions" in text(browse(lead).get(url))
-    page = follow(lead, browse(lead).get(letter_url), "Conventions")
+        assert "to name yours under Header mapping" in text(browse(ops_on_call).get(url))
+        assert "for the error and the origin under Header mapping" in text(browse(lead).get(url))
+    page = follow(lead, browse(lead).get(letter_url), "Header mapping")
     saved = submit(lead, page, "conventions", error_message_header="acme-error", origin_header="acme-from")
     assert "Mailbox full" in text(follow(lead, saved, "Back to the causes"))
     assert "Unknown cause" not in text(browse(lead).get(letter_url))

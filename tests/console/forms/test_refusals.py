@@ -12,7 +12,7 @@ SLUG = "/integrations/orders-to-payments"
 @pytest.mark.parametrize(
     ("username", "url", "fields", "label"),
     [
-        ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Short name"),
+        ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Slug"),
         ("ada", "/people/invite/", {"username": "x"}, "Full name"),
         ("ada", "/brokers/new/", {"slug": ""}, "Environment"),
         ("ada", "/webhooks/new/", {"name": ""}, "Name"),

@@ -233,14 +233,14 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     first = Revision.objects.get()
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
     client = browse(ann)
-    assert "Make the roll-back permanent" not in text(client.get(LIVE))
+    assert "Make the rollback permanent" not in text(client.get(LIVE))
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     markup = client.get(LIVE).content.decode()
     [(action, fields)] = re.findall(r'action="([^"]*/restore/[^"]*)"(.*?)</form>', markup, re.DOTALL)
     client.post(action, {"section": re.findall(r'name="section" value="(\w+)"', fields)})
     draft = Revision.objects.get(state="draft")
     assert draft.record.contracts == first.record.contracts
-    assert "Make the roll-back permanent" not in text(client.get(LIVE))
+    assert "Make the rollback permanent" not in text(client.get(LIVE))
 
 
 def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, ann):

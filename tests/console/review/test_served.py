@@ -63,9 +63,9 @@ def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, 
     sign(submit(start_draft(ann), ann))
     client.force_login(zoe)
     page = text(client.get("/integrations/orders-to-payments/live/release/?environment=production"))
-    assert "This undoes the roll-back of 1.1 in Production. Its reason: “Checkouts time out”" in page
+    assert "This undoes the rollback of 1.1 in Production. Its reason: “Checkouts time out”" in page
     assert "payments-api › Timeouts › Connect is 700 ms again." in page
-    assert "Release 1.2 and undo the roll-back" in page
+    assert "Release 1.2 and undo the rollback" in page
 
 
 def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, ann, zoe, sign):

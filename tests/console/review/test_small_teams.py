@@ -48,7 +48,7 @@ def test_a_wrong_password_submits_nothing_and_keeps_the_note(draft, ann):
 
 
 def test_a_missing_address_in_production_is_said_before_the_first_approval(draft, ann):
-    notice = "no address for the provider in Production"
+    notice = "no URL for the provider in Production"
     assert notice not in text(browse(ann).get(SUBMIT))
     document = copy.deepcopy(draft.document)
     [contract] = document["contracts"]

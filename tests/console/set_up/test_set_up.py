@@ -73,7 +73,7 @@ def test_the_set_up_page_prepares_the_registry_and_its_first_author(founder):
     [
         ({"environments": "Prod, prod"}, "Names prod twice"),
         ({"environments": ", ,"}, "Needs 1 to 10 names"),
-        ({"environments": "本番"}, "No short name can be made from 本番"),
+        ({"environments": "本番"}, "No slug can be made from 本番"),
         ({"review_mode": ""}, "This field is required"),
     ],
 )
@@ -191,7 +191,7 @@ def test_events_are_named_from_publisher_to_reader(set_up):
 
 def test_a_name_that_two_systems_have_is_not_guessed(catalog, ann):
     System.objects.update(name="Core")
-    assert "Type its short name" in text(browse(ann).post(NEW, {"consumer": "core", "start": "rest"}))
+    assert "Type its slug" in text(browse(ann).post(NEW, {"consumer": "core", "start": "rest"}))
 
 
 def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
@@ -212,7 +212,7 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
         ({"provider_team": "checkout"}, "provider_team", "in which Payments has Payment Service"),
         ({"is_external": "on"}, "provider", "Is in the catalog as one of your own systems"),
         ({"provider": "cart"}, "provider", "Is the same system as the consumer"),
-        ({"provider": "?!", "is_external": "on"}, "provider", "Gives no short name"),
+        ({"provider": "?!", "is_external": "on"}, "provider", "Gives no slug"),
         ({"provider": "a\x00b"}, "provider", "Null characters are not allowed"),
         ({"provider": "", "provider_team": "payments"}, "provider", "Is missing"),
         ({"slug": "new"}, "slug", "Is reserved"),
@@ -282,7 +282,7 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
 def test_the_connect_page_keeps_the_environment(approved, ada, requested, chosen):
     page = browse(ada).get(CONNECT, {"environment": requested})
     assert f'<option value="{chosen}" selected>' in page.text
-    assert "has no address" not in text(page) and "PROVIDER_URL" not in text(page)
+    assert "has no URL" not in text(page) and "PROVIDER_URL" not in text(page)
 
 
 def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
@@ -290,7 +290,7 @@ def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
     browser = browse(ada)
     issued = browser.post(CONNECT, {"system": "order-service", "environment": "qa", "days": "90"})
     for page in (browser.get(CONNECT, {"environment": "qa"}), issued):
-        assert "The design has no address for the provider in QA" in text(page)
+        assert "The design has no URL for the provider in QA" in text(page)
         assert 'http("payments-api", base_url=os.environ["PROVIDER_URL"])' in text(page)
         assert 'http("payments-api", { baseUrl: process.env.PROVIDER_URL })' in text(page)
 

@@ -41,7 +41,7 @@ def to_title(value: Any) -> str:
 
 def require_slug(name: str, place: Place) -> str:
     slug = names.derive_slug(name)
-    return slug or place.refuse(f"no short name can be made from “{name[:80]}”", "Use letters or digits.")
+    return slug or place.refuse(f"no slug can be made from “{name[:80]}”", "Use letters or digits.")
 
 
 class Names:

@@ -240,7 +240,7 @@ def test_duplicate_name_error_keeps_the_form_values(browser: Client, integration
     page = upload_file(browser, read_sample("orders.openapi.yaml"))
     response = resubmit(browser, page, name="Orders to payments", other="order-service", project="Renewal", create="1")
     assert response.status_code == 400
-    assert "The short name orders-to-payments is taken." in text(response)
+    assert "The slug orders-to-payments is taken." in text(response)
     assert (form(response)["other"], form(response)["project"]) == ("order-service", "Renewal")
 
 

@@ -96,9 +96,9 @@ def check(save: Save, ada: Person) -> Check:
 def assert_certificates_are_checked(check: Check, files: Files, kind: str, url: str, **fields: Any) -> None:
     trust = {"authority": files.authority, **fields}
     assert check(kind, url, client_certificate=files.client, **trust).startswith("The broker responds")
-    assert "authority that is not trusted" in check(kind, url, client_certificate=files.client, **fields)
+    assert "CA that is not trusted" in check(kind, url, client_certificate=files.client, **fields)
     assert "probably requires a client certificate" in check(kind, url, **trust)
-    assert "trusts the client certificate's authority" in check(kind, url, client_certificate=files.stranger, **trust)
+    assert "trusts the client certificate's CA" in check(kind, url, client_certificate=files.stranger, **trust)
     other_name = url.replace(HOST, "localhost")
     assert "certificate is not for localhost" in check(kind, other_name, client_certificate=files.client, **trust)
 
@@ -136,7 +136,7 @@ def test_kafka_names_a_wrong_scheme_password_or_permission(
     kafka: dict[str, str], check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("registry.brokers.kafka.METADATA_WAITS_S", (1,))
-    assert "Begin its address with kafkas://" in check("kafka", f"kafka://{kafka['tls']}")
+    assert "Begin its URL with kafkas://" in check("kafka", f"kafka://{kafka['tls']}")
     assert "doesn't answer with TLS" in check("kafka", f"kafkas://{kafka['plain']}")
     monkeypatch.undo()
     login, _, host = kafka["guarded"].removeprefix("kafka://").partition("@")
@@ -229,7 +229,7 @@ def test_rabbitmq_with_a_private_authority_and_client_certificates(
         with closing(pika.BlockingConnection(pika.URLParameters(server.url))) as connection:
             connection.channel().queue_declare("orders", durable=True)
         assert_certificates_are_checked(check, files, "rabbitmq", url, **login)
-        assert "Begin its address with amqps://" in check("rabbitmq", f"amqp://{HOST}:{port}", **login)
+        assert "Begin its URL with amqps://" in check("rabbitmq", f"amqp://{HOST}:{port}", **login)
         trust = {"authority": files.authority, "client_certificate": files.client}
         assert check("rabbitmq", url, **trust).startswith("RabbitMQ refuses the login")
         assert "vhost nowhere not found" in check("rabbitmq", f"{url}/nowhere", **trust, **login)
@@ -296,7 +296,7 @@ def test_sqs_uses_the_credential_chain_when_told_to(
         }.items():
             monkeypatch.setenv(f"AWS_{name}", value)
         assert "needs an access key" in test()
-        assert "authority that is not trusted" in test(credentials="aws:default", authority="")
+        assert "CA that is not trusted" in test(credentials="aws:default", authority="")
         assert logins == []
         assert (
             test(credentials="aws:default")

@@ -52,8 +52,8 @@ def test_only_administrators_save_brokers(production: Environment, ann: Person) 
 
 def test_address_must_match_the_kind_and_contain_no_password(production: Environment, ada: Person) -> None:
     assert get_save_problem(production, ada, url="amqp://guest:guest@rabbit") == ("url", "contains a password")
-    assert get_save_problem(production, ada, url="redis://valkey") == ("url", "is not an address of RabbitMQ")
-    assert get_save_problem(production, ada, url="amqp://rabbit:port") == ("url", "is not an address")
+    assert get_save_problem(production, ada, url="redis://valkey") == ("url", "is not a URL of RabbitMQ")
+    assert get_save_problem(production, ada, url="amqp://rabbit:port") == ("url", "is not a URL")
     assert get_save_problem(production, ada, url="amqp:///orders") == ("url", "has no host")
     assert get_save_problem(production, ada, kind="mqtt")[0] == "kind"
 
@@ -75,13 +75,13 @@ AMBIGUOUS_URLS = {
     "rediss://127.0.0.1:6379?ssl_cert_reqs=none": ("redis-streams", "has the option ssl_cert_reqs"),
     "redis://127.0.0.1:6379?socket_timeout=900": ("redis-streams", "has the option socket_timeout"),
     "redis://127.0.0.1:6379/orders": ("redis-streams", "has a path, which this kind of broker does not use"),
-    "redis://127.0.0.1%2e9:6379": ("redis-streams", "is not an address"),
+    "redis://127.0.0.1%2e9:6379": ("redis-streams", "is not a URL"),
     "unix://tests@/run/x.sock": ("redis-streams", "contains a password"),
     "unix:///run/x.sock?password=x": ("redis-streams", "has the option password"),
     "unix:///run/x.sock?db=x": ("redis-streams", "has an option db that is not supported"),
-    "unix:///run/x.sock": ("rabbitmq", "is not an address of RabbitMQ"),
+    "unix:///run/x.sock": ("rabbitmq", "is not a URL of RabbitMQ"),
     "https://127.0.0.1?region=a.b": ("sqs", "has an option region that is not supported"),
-    "https://127.0.0.1\\x": ("sqs", "is not an address"),
+    "https://127.0.0.1\\x": ("sqs", "is not a URL"),
 }
 """URL options that a client would interpret differently from the validation, or that disable a required feature."""
 
@@ -92,7 +92,7 @@ def test_ambiguous_address_is_refused(production: Environment, ada: Person, url:
     assert get_save_problem(production, ada, kind=kind, url=url) == ("url", message)
     broker = letters.create_broker(production, kind=kind, url=url)
     with (
-        pytest.raises(BlockedConnectionError, match="The broker's address "),
+        pytest.raises(BlockedConnectionError, match="The broker's URL "),
         connections.open(broker, "dead"),
     ):
         pytest.fail("It was opened.")

@@ -962,7 +962,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "base-url-shared",
                 "contracts[payments-api].base_urls",
                 "2 environments use https://payments.staging.example.com/v1.",
-                "Give each environment its own address.",
+                "Give each environment its own URL.",
             )
         ],
     ),

@@ -106,7 +106,7 @@ def test_guesses_and_losses_are_noted_with_their_lines():
         (SHEET.partition("\n")[2], "has no known header"),
         (SHEET.encode("mac-roman"), "line 3, column 2: is not UTF-8"),
         ("System\nЗаказы".encode("cp1251"), "line 2, column 1: is not UTF-8"),
-        ("System\n★", "line 2: no short name"),
+        ("System\n★", "line 2: no slug"),
         ("From,To\n" + "".join(f"a,b{n}\n" for n in range(1_001)), "line 1002: there are more than 1,000"),
         (b"\xd0\xcf\x11\xe0", "is an .xls workbook"),
         (build_zip({"[Content_Types].xml": "<"}), "is not an Excel workbook"),

@@ -111,7 +111,7 @@ def test_the_token_is_sealed_and_only_used_while_its_owner_may_edit(source, file
 
 def test_contract_has_a_single_source_and_addresses_are_checked(source, file_host, ann, settings):
     file_host.files["/all.zip"] = build_zip(PAYMENTS)
-    for path, message in (("all.zip", "another source"), ("a?private_token=1", "contains a token"), ("gone", "404")):
+    for path, message in (("all.zip", "another URL"), ("a?private_token=1", "contains a token"), ("gone", "404")):
         with pytest.raises(Invalid, match=message):
             follow(file_host, ann, path)
     settings.SOURCE_NETWORKS = []

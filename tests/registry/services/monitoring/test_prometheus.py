@@ -74,5 +74,5 @@ def test_the_page_opens_without_an_answer(
 @pytest.mark.parametrize("url", ["prometheus:9090", "prometheus", "http://localhost:port", "http://localhost/é"])
 def test_an_invalid_address_is_named_as_the_problem(settings: Any, url: str) -> None:
     settings.PROMETHEUS_URL = url
-    with pytest.raises(ServerError, match="PROMETHEUS_URL is not an address"):
+    with pytest.raises(ServerError, match="PROMETHEUS_URL is not a URL"):
         prometheus.fetch_current_values("orders", ["orders_lag"])
