@@ -224,7 +224,7 @@ class NewRedrive(Shape):
     rate_per_minute: Key | None = None
     """The maximum rate. Default: half of the design's limit, or 600 if it has none."""
     sends_envelopes: bool = False
-    """Whether envelopes that the source's conventions don't open are sent whole. Otherwise they are skipped."""
+    """Whether envelopes that the source's header mapping doesn't open are sent whole. Otherwise they are skipped."""
     needs_evidence: bool = False
     """Whether a wave waits for `skip_wait` if the broker can't tell what became of the one before."""
 

@@ -25,7 +25,7 @@ class TokenDaysForm(forms.Form):
         label="Days after the last single sign-on",
         min_value=0,
         max_value=access.MAX_TOKEN_DAYS,
-        help_text="Then a person's tokens pause until they sign in again. 0 means never.",
+        help_text="After this time, a person's tokens pause until they sign in again. 0 means never.",
     )
 
 

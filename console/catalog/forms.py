@@ -19,7 +19,7 @@ class SystemForm(forms.Form):
         Team.objects.all(),
         required=False,
         empty_label="None",
-        help_text="The team's leads sign for this system. For an external one, it owns the relationship.",
+        help_text="The team's leads sign for this system. For an external system, name the team that deals with it.",
     )
     is_external = forms.BooleanField(
         required=False,
@@ -77,7 +77,7 @@ class CustomFieldForm(forms.Form):
     )
     description = forms.CharField(required=False, max_length=300, help_text="Shown below the field.")
     is_required = forms.BooleanField(
-        required=False, label="Required", help_text="To submit a design record, or to save a system."
+        required=False, label="Required", help_text="Without a value, a record can't be submitted or a system saved."
     )
 
     def clean_choices(self) -> list[str]:

@@ -103,7 +103,9 @@ class BrokerForm(forms.Form):
         for name in ("slug", "environment", "kind"):
             self.fields[name].disabled = broker is not None
         if broker and broker.sealed_password:
-            self.fields["password"].help_text = "Leave it empty to keep the stored one. Another host needs it again."
+            self.fields[
+                "password"
+            ].help_text = "Leave it empty to keep the stored one. If you change the host, enter it again."
         else:
             del self.fields["removes_password"]
 
@@ -135,7 +137,8 @@ class SourceSettingsForm(forms.Form):
         widget=forms.Textarea(attrs={"rows": 3, "spellcheck": "false"}),
         label="Masked",
         help_text="Fields of bodies, such as customer.email, and headers whose values are hidden everywhere, also in"
-        " errors, keys and messages that are already stored. One per line. Those marked x-pii in the design are added.",
+        " errors, keys and messages that are already stored. One per line. Fields marked x-pii in the design are"
+        " hidden too.",
     )
     searchable = forms.CharField(
         required=False,
@@ -146,7 +149,7 @@ class SourceSettingsForm(forms.Form):
     retention_days = forms.IntegerField(
         initial=30,
         label="Kept for",
-        help_text="Then the content is deleted. Messages that wait for a decision are kept.",
+        help_text="After this time, the content is deleted. Messages that wait for a decision are kept.",
     )
     max_redrives = forms.IntegerField(
         initial=3, label="Retried at most", help_text="Messages that fail more often are held until someone decides."

@@ -178,7 +178,10 @@ def _require_sound_trips(trips: dict[str, round_trip.RoundTrip], typed: FormData
         if trip.refusal:
             raise DomainError("Nothing was sent.", trip.refusal)
         if trip.doubts and topic not in typed["warned"]:
-            raise DomainError("A second failure may not come back.", "Read the warning below. Nothing was sent yet.")
+            raise DomainError(
+                "A message that fails again may not return to this source.",
+                "Read the warning below. Nothing was sent yet.",
+            )
     if all(trip.skipped and not trip.examined for trip in trips.values()):
         raise DomainError("Nothing was sent.", "See below why.")
 

@@ -37,7 +37,7 @@ PLAN_FIELDS = (
     (
         "tolerance_percent",
         "Tolerance, in percentage points",
-        "It is rolled back if its error rate exceeds that of the other instances by more.",
+        "The version is rolled back if it adds more than this to the error rate.",
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])

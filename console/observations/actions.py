@@ -31,7 +31,7 @@ LABELS = {
     "provider_team": "Team of the providers",
     "overview.criticality": "Criticality",
 }
-NEXT_COMPARISON = "The lists follow with the next comparison, usually within a minute."
+NEXT_COMPARISON = "The lists are updated by the next comparison, usually within a minute."
 
 
 class AliasForm(forms.Form):
@@ -136,7 +136,7 @@ def _start_designs(request: PageRequest, *, submits: bool) -> HttpResponse:
     if all_additions:
         messages.info(request, f"Added to the catalog: {', '.join(all_additions)}.")
     if len(drafted) == total == 1 and not submits:
-        messages.success(request, "The draft has what was observed. Add what else you know.")
+        messages.success(request, "The observed values are in the draft. Add what else you know.")
         return redirect("design", drafted[0].slug)
     if submits and (submitted_count := len(entries) - len(errors)):
         messages.success(request, f"{submitted_count} of {total} in review.")

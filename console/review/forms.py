@@ -57,14 +57,16 @@ class ApprovalRuleForm(forms.Form):
     )
     criticalities = _build_checkboxes("Criticality", get_args(Criticality), labels.format_choice, "None selected: any.")
     types = _build_checkboxes("Type", get_args(IntegrationType), labels.format_choice, "None selected: any.")
-    systems = SlugListField(label="Systems", help_text="One of them is a party. Slugs, with commas.")
-    teams = SlugListField(label="Teams", help_text="One of them signs for a party. Slugs, with commas.")
+    systems = SlugListField(label="Systems", help_text="Matches if one of them is a party. Enter slugs, with commas.")
+    teams = SlugListField(
+        label="Teams", help_text="Matches if one of them signs for a party. Enter slugs, with commas."
+    )
     tags = SlugListField(label="Tags", help_text="The integration has one of them.")
     classifications = _build_checkboxes(
         "Data classification",
         FILTER_VALUES,
         labels.format_choice,
-        "A contract or an event has one of them. None selected: any.",
+        "Matches if a contract or an event has one of them. If none is selected, all match.",
     )
     has_external_party = forms.BooleanField(required=False, label="Only if a party is another company's system")
     touches = _build_checkboxes(
@@ -74,7 +76,7 @@ class ApprovalRuleForm(forms.Form):
         "The change affects only",
         SECTIONS,
         labels.format_field,
-        "None selected: no limit. For rules that ask less of small changes.",
+        "Use it to ask for fewer signatures on small changes. If none is selected, all changes match.",
     )
     threads_block = forms.BooleanField(
         required=False,

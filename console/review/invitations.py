@@ -46,7 +46,7 @@ def invite(request: PageRequest, slug: str) -> HttpResponse:
     positions = invitations.list_positions(integration, other_teams=teams)
     return_url = reverse(RETURN_PAGES.get(subject.get_revision(integration, "").state, "live"), args=[slug])
     if not positions:
-        messages.info(request, "This review waits for no one who could be invited.")
+        messages.info(request, "An invitation can't provide any of the missing signatures.")
         return redirect(return_url)
 
     def submit(cleaned: FormData) -> HttpResponse:

@@ -317,7 +317,9 @@ class Kafka(LogBroker, Broker):
         if not isinstance(answer, SendOutcome):
             return _classify_error(answer, otherwise=SendStatus.UNKNOWN)
         if answer.sent == SendStatus.CONFIRMED and is_partition_missing:
-            return replace(answer, reason="Its original partition doesn't exist, so its key chose one.")
+            return replace(
+                answer, reason="Its original partition doesn't exist, so the partition was chosen by its key."
+            )
         return answer
 
     def _produce(self, message: OutgoingMessage, *, compression: str) -> KafkaError | SendOutcome:

@@ -398,7 +398,7 @@ def _check_headers(headers: Headers) -> str:
         if NEWLINES & set(to_text(value)):
             return f"NATS cannot carry line breaks in its header {name}."
         if isinstance(value, bytes) and isinstance(_decode_if_utf8(value), bytes):
-            return f"Its header {name} is not UTF-8, and the client of NATS writes nothing else."
+            return f"Its header {name} is not UTF-8, and the NATS client only writes UTF-8."
     return ""
 
 

@@ -61,7 +61,7 @@ class QueueState:
         receipts = []
         for message, count_before in zip(messages, counts_before, strict=True):
             if count_before is None:
-                receipts.append(self._judge_without_counts("There is no count from when it was sent."))
+                receipts.append(self._judge_without_counts("The queue's counts were not recorded when it was sent."))
                 continue
             sent_since = len(known_counts) - bisect_left(known_counts, count_before)
             try:
@@ -87,7 +87,9 @@ class QueueState:
         if acknowledged_since < sent_since:
             return Receipt(Evidence.WAITING, f"The consumer of {self.name} has received it, but not acknowledged it.")
         if not is_empty:
-            return Receipt(Evidence.UNTRACEABLE, f"The consumer of {self.name} holds messages, and it may be one.")
+            return Receipt(
+                Evidence.UNTRACEABLE, f"The consumer of {self.name} holds messages, and it may be one of them."
+            )
         if datetime.now(UTC) > message.sent_at + PROMPT_TIME:
             # Publishers and consumers report at different times. Wait until what was acknowledged counts as published.
             earlier_count = self.management.count_events(self.name, "ack", seconds_ago=2 * SAMPLE_SECONDS)

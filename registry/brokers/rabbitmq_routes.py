@@ -55,9 +55,11 @@ class Router:
         if key == queue:
             return Route("", queue, change=change)
         if get_header(message.headers, "task") and get_header(message.headers, "id"):
-            return Route("", queue, change=f"Its routing key becomes {queue}: Celery would take its own for a queue.")
+            return Route(
+                "", queue, change=f"Its routing key becomes {queue}: Celery would read the original as a queue."
+            )
         if self.may_name_queue(key):
-            return Route("", queue, change=f"Its routing key becomes {queue}: its own may name another queue.")
+            return Route("", queue, change=f"Its routing key becomes {queue}: the original may name another queue.")
         return Route("", key, hidden_key=queue, change=change)
 
     def list_queues(self, message: OutgoingMessage, route: Route) -> list[str]:

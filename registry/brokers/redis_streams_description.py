@@ -19,7 +19,7 @@ def _list_differences(resend: Resend) -> Iterator[Difference]:
         names = [name for name, _ in resend.sent_headers if not name.startswith("redis:")]
         yield from (Difference("{header} is removed.", name) for name in names)
     if body_field != (resend.place_kind or BODY):
-        yield Difference("The body is written to other fields than it was read from, as the source's kinds say.")
+        yield Difference("The source's settings write the body to other fields than it was read from.")
 
 
 REDIS_STREAMS = Description(

@@ -43,5 +43,5 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
     return Advice(
         "redrive",
         "Retry them if the cause is fixed",
-        "None failed in the last ten minutes. One message is sent first, then ten.",
+        "None failed in the last ten minutes. One message is sent first, then ten, then the rest.",
     )

@@ -41,7 +41,7 @@ _OF_ENVIRONMENT = (
         "environment",
         "releases of",
         OF_INTEGRATION,
-        "Releases are never deleted. Rename it, or promote to it from another one, so that approvals leave it alone.",
+        "Releases are never deleted. Rename the environment, or let it get versions only by promotion.",
     ),
     Dependent(models.Environment, "promoted_from", "environments", "slug", "Promote them from another."),
     Dependent(models.Broker, "environment", "brokers", "slug", "Delete them first."),

@@ -168,7 +168,7 @@ def _describe_next_step(errors: list[Finding]) -> str:
         return "Nothing is missing. You can submit it for review."
     if len(errors) == 1:
         return "Fix this error before you submit it for review."
-    return f"Fix {len(errors)} errors before you submit it for review. They stand in the margin."
+    return f"Fix {len(errors)} errors before you submit it for review. They are shown in the margin."
 
 
 # --- into a draft -----------------------------------------------------------------------------------------------------

@@ -102,7 +102,9 @@ def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
 def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
     source = sources.lock_source(source)
     if not can_look(source):
-        raise Conflict("A look is only for queues that are just counted.", "Open the source's messages instead.")
+        raise Conflict(
+            "You can only look into a queue that the registry doesn't read.", "Open the source's messages instead."
+        )
     if not (source.is_active and source.broker.is_active):
         raise Conflict("This source, or its broker, is switched off.", "Switch it on first.")
     return source

@@ -21,7 +21,7 @@ def seal_password(validator: Validator, password: str | None, fields: Mapping[st
     """Return the password to store with these new fields. None keeps the stored one, and "" removes it."""
     if fields["credentials"]:
         if password:
-            validator.add_error("credentials", "can't be used beside a typed password", "Clear one of the two.")
+            validator.add_error("credentials", "can't be used together with a typed password", "Clear one of the two.")
         return ""
     if ":" in fields["username"]:
         validator.add_error("username", "contains a colon", "Enter the password in its own field.")

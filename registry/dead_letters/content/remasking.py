@@ -16,7 +16,7 @@ from registry.support import sealing
 from registry.support.errors import Conflict
 
 GROUP_COLUMNS = ("reason", "error_class", "message")
-REDACTED_SCHEMA_PROBLEM = "It does not fit; in what is not kept where something is hidden."
+REDACTED_SCHEMA_PROBLEM = "The details were removed, because they may quote a hidden value."
 """Replaces a schema problem, which quotes the body."""
 REFRESHING_SETTINGS = ("masked", "origin_aliases", "partitioner")
 KEY_BATCH_SIZE = 5_000

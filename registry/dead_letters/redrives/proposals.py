@@ -189,7 +189,7 @@ class Proposer:
     def _find_likely(self, question: Question, queues: list[str]) -> tuple[str, str]:
         """Return the topic that the failed consumer probably reads, and why."""
         if question.cause is None and len(queues) == 1:
-            return queues[0], "It is the only queue whose failures the broker moves here."
+            return queues[0], "It is the only queue whose dead letters the broker moves here."
         if question.cause is None:
             return "", ""
         earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)
@@ -199,7 +199,7 @@ class Proposer:
             return queues[0], ONLY_QUEUE
         location = simplify(question.cause.location)
         named_queues = [queue for queue in queues if len(simplify(queue)) > 3 and simplify(queue) in location]
-        return (named_queues[0], "The code that failed has its name.") if len(named_queues) == 1 else ("", "")
+        return (named_queues[0], "Its name appears in the code that failed.") if len(named_queues) == 1 else ("", "")
 
     def _load_hop(self, question: Question) -> Hop:
         return next((hops[0] for hops in readers.load_hops(self.source, [question.example]) if hops), Hop())

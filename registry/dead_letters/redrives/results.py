@@ -12,7 +12,7 @@ from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED
 
 PROCESSED_REASON = "Its consumer acknowledged it, and it did not fail again."
 UNREAD_REASON = "Its source wasn't read again, so a second failure would not have been noticed."
-DROPPED_REASON = "The broker has dropped dead letters before they were collected, and it may be among them."
+DROPPED_REASON = "The broker dropped uncollected dead letters, so a second failure may have been missed."
 REPORT_DELAY = timedelta(minutes=1)
 """How long a consumer's own report is awaited, if nothing else can tell the result."""
 BATCH = 2_000

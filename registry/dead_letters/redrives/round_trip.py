@@ -99,9 +99,9 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
     except SendingForbidden as error:
         trip.refusal = str(error)
     except BrokerBusy as error:
-        trip.obstacles.add(f"{error} The retry waits until that ends. The way back isn't checked yet.")
+        trip.obstacles.add(f"{error} The retry waits until that ends. Where a second failure goes isn't checked yet.")
     except BrokerError as error:
-        trip.obstacles.add(f"The way back couldn't be checked. {error}")
+        trip.obstacles.add(f"The registry couldn't check where a second failure goes. {error}")
     trip.doubts.discard("")
     if trip.example and plan.audience.others:
         trip.retry_topic = finder.find_retry_topic(plan.topic, trip.example.consumer)

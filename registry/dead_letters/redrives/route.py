@@ -122,7 +122,7 @@ class Route:
         if self.destination and not self.rules:
             return f"{self.name} is not an allowed destination of this source."
         if self.release is None and not self.is_set_by_hand:
-            return f"Nothing of {source.owner.name} is served in {environment_name}, so no design names {self.name}."
+            return f"{source.owner.name} has no release in {environment_name}, so no design names {self.name}."
         if self.topic is None and not self.is_set_by_hand:
             return f"The design in force in {environment_name} no longer names {self.name}."
         if not (source.is_active and source.broker.is_active):

@@ -90,7 +90,7 @@ def describe_failures(count: int, *, returned_count: int, refused_count: int) ->
     parts = [f"{returned_count} failed again"] if returned_count else []
     if refused_count:
         parts.append(f"{refused_count} {'was' if refused_count == 1 else 'were'} refused")
-    return f"Of the last {count} messages {' and '.join(parts)}."
+    return f"Of the last {count} messages, {' and '.join(parts)}."
 
 
 @transaction.atomic

@@ -33,8 +33,8 @@ def check_never_opens(place: Place[CircuitBreaker]) -> RuleResults:
         if load is not None and (calls := load * breaker.window_seconds // 60) < breaker.minimum_calls:
             yield (
                 "minimum_calls",
-                f"{format_count(load, origin + 'call')} a minute put {calls:,} "
-                f"in a window of {breaker.window_seconds:,} s; the breaker needs {breaker.minimum_calls:,}.",
+                f"At {format_count(load, origin + 'call')} a minute, a window of {breaker.window_seconds:,} s "
+                f"has only {calls:,}. The breaker needs {breaker.minimum_calls:,} calls to open.",
                 _suggest_minimum(calls),
                 severity,
             )
@@ -164,7 +164,7 @@ def check_below_normal(place: Place[CircuitBreaker]) -> RuleResults:
     """
     threshold, normal = place.part.failure_percent, place.record.sla.error_rate_percent
     if threshold is not None and normal is not None and threshold <= Decimal(normal):
-        message = f"The breaker opens at {threshold} % of failures, but {normal} % may fail by the service levels."
+        message = f"The breaker opens at {threshold} % of failures, but the service levels allow {normal} %."
         yield "failure_percent", message, f"Use much more than {normal} %, or promise a lower error rate."
 
 

@@ -188,8 +188,8 @@ def check_critical_on_low(landscape: Landscape, facts: Facts) -> Iterator[Remark
         weak = chain[-1].owner
         yield Remark(
             "overview.criticality",
-            f"This is {facts.owner.criticality}, but depends on {weak.slug}, which is {weak.criticality}: "
-            f"{format_route(chain)}.",
+            f"The criticality is {facts.owner.criticality}, but this integration depends on {weak.slug}, "
+            f"whose criticality is {weak.criticality}: {format_route(chain)}.",
             f"Raise the criticality of {weak.slug}, or make sure this integration works while it is down.",
             chain,
             format_route(chain),
@@ -214,8 +214,8 @@ def check_low_under_critical(landscape: Landscape, facts: Facts) -> Iterator[Rem
         strong = chain[0].owner
         yield Remark(
             "overview.criticality",
-            f"This is {facts.owner.criticality}, but {strong.slug}, which is {strong.criticality}, depends on it: "
-            f"{format_route(chain)}.",
+            f"The criticality is {facts.owner.criticality}, but {strong.slug}, whose criticality is "
+            f"{strong.criticality}, depends on this integration: {format_route(chain)}.",
             f"Raise the criticality, or agree that {strong.slug} works while this integration is down.",
             chain,
             format_route(chain),

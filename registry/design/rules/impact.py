@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from ..quantities.plurals import format_count
 from ..record.findings import MAX_OTHERS, RelatedPlace
 from .chains import LIMITLESS, Network, WorstChain
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
@@ -93,8 +94,8 @@ def _assess_chains(
     previous = f"{old_count:,}" if old_count > 1 else "one"
     last, first = chain.calls[-1].provider, chain.calls[0].consumer
     yield Impact(
-        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, {previous} before: "
-        f"{format_route(chain.calls)}.",
+        f"One call from {first} can become {qualifier}{format_count(new_count, 'call')} to {last}{suffix} "
+        f"({previous} before): {format_route(chain.calls)}.",
         _judge(old_count, new_count),
         _list_related_places(chain.calls, (old, new)),
     )

@@ -33,21 +33,22 @@ def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
     if rate is None:
         return
     if is_shared and rate < 100:
-        message = f"Of {rate:,} calls a minute, each instance has only a few while the registry is away."
+        message = f"While the registry is unreachable, each instance gets only a few of the {rate:,} calls a minute."
         yield "shares-small", "shared_by_instances", message, "Make these calls from few instances, or let them wait."
     if burst is not None and burst * 60 < rate:
-        message = f"{burst:,} a second are {burst * 60:,} a minute, below {rate:,}."
+        message = f"A burst of {burst:,} a second allows only {burst * 60:,} calls a minute, but the limit is {rate:,}."
         needed = -(-rate // 60)
         repair = set_value(f"Allow {needed:,} a second", "burst_per_second", needed)
         yield "burst-below-rate", "burst_per_second", message, f"Use {needed:,} or more.", repair
     if burst is not None and burst > rate:
-        message = f"{burst:,} a second are more than {rate:,} in a minute."
+        message = f"The burst of {burst:,} calls a second is higher than the limit of {rate:,} for a whole minute."
         yield "burst-above-rate", "burst_per_second", message, f"Use less than {rate:,}."
     if quota is not None and quota > rate * 1_440:
-        message = f"{rate:,} a minute are {rate * 1_440:,} a day; the quota is {quota:,}."
+        message = f"The quota of {quota:,} is never reached: {rate:,} a minute allows {rate * 1_440:,} calls a day."
         yield "quota-unreachable", "daily_quota", message, f"Use less than {rate * 1_440:,}, or leave the quota out."
     if quota is not None and quota // rate < 60:
-        message = f"At {rate:,} a minute {quota:,} last {format_count(quota // rate, 'minute')}."
+        duration = format_count(quota // rate, "minute")
+        message = f"At {rate:,} calls a minute, the daily quota of {quota:,} is used up in {duration}."
         yield "quota-in-minutes", "daily_quota", message, "Raise the quota or lower the rate."
 
 
@@ -65,7 +66,7 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
         (place.measured_load, "measured call", "Raise the quota."),
     ):
         if quota is not None and load and quota < load * 480:
-            usage = f"{format_count(load, noun)} a minute are {load * 480:,} in eight hours"
+            usage = f"{format_count(load, noun)} a minute add up to {load * 480:,} in eight hours"
             yield "daily_quota", f"{usage}, more than the quota of {quota:,}.", fix
             return
 
@@ -84,7 +85,7 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     if allowed is not None and expected is not None and allowed < expected:
         yield (
             "requests_per_minute",
-            f"{format_count(expected, 'call')} a minute are expected, but {allowed:,} allowed.",
+            f"{format_count(expected, 'call')} a minute are expected, but the limit is {allowed:,}.",
             f"Allow more than {expected:,}, or correct the expected calls.",
             Severity.ERROR if place.part.shared_by_instances else Severity.WARNING,
         )
@@ -121,12 +122,15 @@ def check_above_provider(place: Place[Policy]) -> MergedResults:
     if allowed is None or accepted is None:
         return
     if allowed > accepted:
-        message = f"{allowed:,} a minute are allowed, but the provider accepts {accepted:,}."
+        message = f"The limit is {allowed:,} calls a minute, but the provider accepts only {accepted:,}."
         repair = set_value(f"Allow {accepted:,} a minute", path, accepted)
         yield "limit-above-provider", path, message, f"Use {accepted:,} or less.", repair
     elif attempts is not None and allowed * attempts > accepted:
         retries = format_count(attempts - 1, "retry", "retries")
-        message = f"With {retries} {allowed:,} a minute become {allowed * attempts:,}; {accepted:,} are accepted."
+        message = (
+            f"With {retries}, {allowed:,} calls a minute can become {allowed * attempts:,}. "
+            f"The provider accepts {accepted:,}."
+        )
         yield "retries-above-provider", path, message, f"Use {accepted // attempts:,} a minute, or fewer retries."
 
 
@@ -179,6 +183,6 @@ def check_concurrency_below_load(place: Place[RateLimit]) -> RuleResults:
         return
     open_calls = -(-expected * latency_ms // 60_000)
     if open_calls > limit:
-        load = f"{format_count(expected, 'call')} a minute of {latency_ms:,} ms"
+        load = f"{format_count(expected, 'call')} a minute that take {latency_ms:,} ms each"
         fix = f"Use {open_calls:,} or more, unless several instances share the traffic."
-        yield "max_concurrent_calls", f"{load} keep {open_calls:,} open; the limit is {limit:,}.", fix
+        yield "max_concurrent_calls", f"With {load}, {open_calls:,} run at once. The limit is {limit:,}.", fix

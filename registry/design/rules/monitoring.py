@@ -97,7 +97,7 @@ def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
         return
     is_error_rate = re.search(r"error|fail", metric.name or "", re.IGNORECASE) is not None
     if is_error_rate and Decimal(metric.threshold) < Decimal(promised):
-        message = f"The alert fires above {metric.threshold} %, but {promised} % may fail by the service levels."
+        message = f"The alert fires above {metric.threshold} %, but the service levels allow {promised} %."
         yield "threshold", message, f"Use more than {promised} %."
 
 

@@ -388,7 +388,7 @@ def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
     if place.part.model != "strong":
         return
     if place.part.max_lag_seconds:
-        message = f"Strong, but a lag of {place.part.max_lag_seconds:,} s is accepted."
+        message = f"Consistency is strong, but a lag of {place.part.max_lag_seconds:,} s is accepted."
         repair = set_value("Choose eventual", "model", "eventual")
         yield "model", message, "Choose eventual, or remove the lag.", repair
     if place.record.overview.type == "asynchronous":

@@ -51,6 +51,6 @@ def choose_author(integration: Integration | None, username: str = "", *, by: Pe
 
 def _validate_owner(owner: Person | None) -> Person:
     if owner is None or owner.is_machine or not owner.is_active:
-        fix = "Name the person who answers for this machine account."
+        fix = "Name the person who is responsible for this machine account."
         raise Invalid([Problem("owner", "is not an active person", fix)])
     return owner

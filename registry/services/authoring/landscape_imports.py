@@ -62,10 +62,10 @@ def build_plan(content: bytes, filename: str, *, by: Person) -> Plan:
     notes = [*_note_other_teams(contents, owners), *_format_notes(contents)]
     if not may_manage and contents.teams.keys() - teams.keys():
         notes.insert(
-            0, "Only administrators can create teams. Let one import this file first, or its systems get no team."
+            0, "Only administrators can create teams. Ask one to import this file first, or its systems get no team."
         )
     if not may_edit and contents.integrations.keys() - existing:
-        notes.insert(0, "Only architects can create integrations. Let one import this file after you.")
+        notes.insert(0, "Only architects can create integrations. Ask one to import this file after you.")
     return Plan(
         contents,
         uploads.Source(filename, compute_digest(content), FORMAT),

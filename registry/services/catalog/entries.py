@@ -230,7 +230,7 @@ def _require_new_system(slug: str, *, by: Person) -> None:
         is_taken = System.objects.filter(slug=slug.strip()).exists()
     if is_taken:
         raise NotAllowed(
-            f"The catalog has {slug} already, and only an administrator changes it.", "Choose another slug."
+            f"The catalog has {slug} already, and only an administrator can change it.", "Choose another slug."
         )
 
 

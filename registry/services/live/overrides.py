@@ -59,9 +59,7 @@ def begin(
         )
     before = releases.require_seen_in_force(locked_integration, environment, seen)
     if before is None:
-        raise Conflict(
-            f"Nothing of {integration.name} is served in {environment.name}.", "There is nothing to override."
-        )
+        raise Conflict(f"{integration.name} has no release in {environment.name}.", "There is nothing to override.")
     now = timezone.now()
     expires_at = now + timedelta(minutes=minutes)
     if running and running.expires_at > now:

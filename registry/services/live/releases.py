@@ -56,9 +56,7 @@ def promote(
         raise Conflict(f"{environment.name} does not use promotion.", "Publish a version there instead.")
     source_release = get_in_force(locked_integration, source)
     if source_release is None:
-        raise Conflict(
-            f"Nothing of {locked_integration.name} is served in {source.name} yet.", "Release it there first."
-        )
+        raise Conflict(f"{locked_integration.name} has no release in {source.name} yet.", "Release it there first.")
     before = require_seen_in_force(locked_integration, environment, seen_release)
     if before is not None and before.revision_id == source_release.revision_id:
         raise Conflict(
@@ -258,7 +256,7 @@ def require_served_before(revision: Revision, environment: Environment) -> None:
     source = environment.promoted_from
     if source is not None and not Release.objects.filter(revision=revision, environment=source).exists():
         raise Conflict(
-            f"{environment.name} serves only what was served in {source.name}, and {revision.version} never was.",
+            f"{environment.name} only gets versions from {source.name}, and {revision.version} was never live there.",
             f"Release it in {source.name} first.",
         )
 

@@ -124,7 +124,7 @@ def _require_still_releasable(scheduled: ScheduledRelease, before: Release | Non
     releases.require_releasable(scheduled.integration, scheduled.revision)
     releases.require_served_before(scheduled.revision, scheduled.environment)
     if before is not None and before.revision.number > scheduled.revision.number:
-        raise Conflict(f"{before.revision.version} is served there since, which is newer.")
+        raise Conflict(f"The newer version {before.revision.version} has gone live there in the meantime.")
     if before is not None and before.revision_id == scheduled.revision_id:
         raise Conflict("It is served there already.")
     source = scheduled.environment.promoted_from
@@ -140,8 +140,8 @@ def _require_no_later_roll_back(scheduled: ScheduledRelease, in_force: Release) 
         is_repeated = bool(roll_back.repeated) or roll_back.withdrawn.pk == scheduled.revision_id
         if is_repeated and roll_back.release.released_at > scheduled.scheduled_at:
             raise Conflict(
-                f"{roll_back.withdrawn.version} was rolled back in {in_force.environment.name} since, "
-                "and this would bring its values back."
+                f"{roll_back.withdrawn.version} was rolled back in {in_force.environment.name} in the meantime, "
+                "and this release would bring its values back."
             )
 
 

@@ -93,7 +93,7 @@ def _fetch_result(slug: str, broker: str, file: PactFile) -> Reported | None:
             rows = latest
         return _parse_result(rows[0], file) if rows else None
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
-        raise PactBrokerError("It returned something else than a matrix.") from None
+        raise PactBrokerError("Its answer is not a Pact matrix.") from None
 
 
 def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool) -> list[Any]:

@@ -243,7 +243,7 @@ def sign_confirmed(
     forecast = forecast_approval(integration, review.record)
     if seen_forecast not in (None, forecast.digest):
         raise StaleForecast(
-            "What the environments serve has changed since you opened the page.", "Check it below, then sign again."
+            "A release or an override has changed since you opened the page.", "Check it below, then sign again."
         )
     if resolve_own:
         for thread in threads.select_own_open(revision.pk, by):

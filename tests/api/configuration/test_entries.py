@@ -154,7 +154,7 @@ def test_lists_need_no_query_for_each_entry(admin, ada, name):
         ("environments", {"position": 10**12}, "position", "Write a number from 0 to 1,000."),
         ("people", {"roles": ["approver"]}, "roles", "Did you mean approvers?"),
         ("people", {"username": "CORA"}, "username", "Choose another one."),
-        ("people", {"is_machine": True, "email": ""}, "owner", "Name the person who answers"),
+        ("people", {"is_machine": True, "email": ""}, "owner", "Name the person who is responsible"),
         ("webhooks", {"kinds": ["revision.approved", "review.sined"]}, "kinds", "Did you mean review.signed?"),
         ("approval-rules", {"minimums": TWO_SIGNATURES | {"platfrom": 1}}, "minimums", "Did you mean platform?"),
         ("approval-rules", {"weight": 10**12}, "weight", "Enter a whole number"),

@@ -108,7 +108,9 @@ def test_architect_can_add_but_not_edit_systems(
     assert client.post(reverse("system-new"), {"name": "Ledger", "slug": "ledger"}).status_code == 302
     response = client.post(reverse("system-new"), {"name": "Mine", "slug": "order-service"})
     assert response.status_code == 400
-    assert "The catalog has order-service already, and only an administrator changes it." in response.content.decode()
+    assert (
+        "The catalog has order-service already, and only an administrator can change it." in response.content.decode()
+    )
     assert client.get(reverse("system-edit", args=["ledger"])).status_code == 403
     assert System.objects.filter(name="Mine").count() == 0
     client.force_login(mallory)

@@ -132,7 +132,7 @@ def test_a_lead_sets_a_destination(source, paul, cora, ops_on_call, django_asser
     assert "not an allowed destination" in plan_all(source, ops_on_call, destination=TOPIC).refusals[0]
     assert browse(cora).post(url, fields).status_code == 403
     assert "dead-letter queue itself" in text(browse(paul).post(url, {"topic": DEAD}))
-    assert "Its first retry takes a second person" in text(browse(paul).post(url, fields, follow=True))
+    assert "Its first retry needs a second person" in text(browse(paul).post(url, fields, follow=True))
     assert "has a destination already" in text(browse(paul).post(url, fields)).lower()
     plan = plan_all(source, ops_on_call)
     assert (plan.refusals, plan.sending, plan.from_elsewhere, plan.audience.asked_at) == ((), 3, 1, None)
@@ -214,7 +214,7 @@ def test_the_configuration_sets_team_and_destinations(broker, paul, cora, ops_on
 
 
 def test_a_log_is_not_looked_into(source, paul):
-    with pytest.raises(Conflict, match="only for queues"):
+    with pytest.raises(Conflict, match="only look into a queue"):
         first_look.look(source, by=paul)
 
 

@@ -312,7 +312,7 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
     contracts[0]["policy"]["retry"]["max_retries"] = 1
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
     effect = (
-        "One call that shop makes can become 6 of payment-service, 9 before: shop → order-service → payment-service."
+        "One call from shop can become 6 calls to payment-service (9 before): shop → order-service → payment-service."
     )
     browser = as_(ann)
     submit_page = browser.get(SUBMIT)

@@ -179,7 +179,7 @@ def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, cha
     roll_back(zoe)
     refused = client.post(SIGN, opened_form)
     assert (refused.status_code, read_settings()["revision"]) == (409, "1.0")
-    assert "Not signed. What the environments serve has changed" in text(refused)
+    assert "Not signed. A release or an override has changed" in text(refused)
     assert "Connect 500 ms 600 ms" in text(refused)
     assert Review.objects.open().exists()
     client.post(SIGN, form(refused) | {"password": "zoe"})

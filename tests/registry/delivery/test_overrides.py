@@ -96,7 +96,7 @@ def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> 
             {"requests_per_minute": 100, "shared_by_instances": True},
             (
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                "120 calls a minute are expected, but 100 allowed",
+                "120 calls a minute are expected, but the limit is 100",
             ),
         ),
         (

@@ -397,7 +397,7 @@ def test_routing_key_naming_another_queue_sends_no_copy(registry: Registry, rabb
     job = registry.redrive(add_rabbit_source(registry, urls, dead, "classic"), 2)
     assert [(method.routing_key, body) for method, _, body in drain(rabbit, queue)] == [(queue, b"ours")]
     assert drain(rabbit, neighbour) == []
-    assert "its own may name another queue" in job.items.get(state="sent").attempts.get().why
+    assert "the original may name another queue" in job.items.get(state="sent").attempts.get().why
 
 
 def test_plan_lists_removed_rabbitmq_headers_and_properties(registry: Registry, rabbit: Any, urls: Any) -> None:

@@ -173,7 +173,7 @@ def test_nothing_is_planned_where_no_design_is_served(source: DeadLetterSource, 
     execute_without_triggers("DELETE FROM registry_release")
     assert not Release.objects.exists()
     [refusal, *_] = make_plan(source, Selector(), by=ops_on_call).refusals
-    assert refusal.startswith("Nothing of Orders to payments is served in Production")
+    assert refusal.startswith("Orders to payments has no release in Production")
 
 
 def test_planning_requires_redrive_permission(source: DeadLetterSource, mallory: Person) -> None:

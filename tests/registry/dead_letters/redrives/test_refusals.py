@@ -135,7 +135,7 @@ def test_letter_refused_by_a_full_queue_can_be_resent_later(
     for _ in range(4):
         factories.create_letter(source)
     job = drive(start_redrive())
-    assert (job.state, job.paused_because) == ("paused", "Of the last 3 messages 1 was refused.")
+    assert (job.state, job.paused_because) == ("paused", "Of the last 3 messages, 1 was refused.")
     assert list_states(source) == ["presumed_resolved", "presumed_resolved", "open", "queued"]
     assert list_item_states(source)[2] == ("refused", "RabbitMQ refused it: the queue is full or not available.")
     world.empty(topic)

@@ -164,12 +164,12 @@ def test_return_rate_above_the_threshold_stops_the_redrive(
         RedriveItem.objects.filter(pk=item.pk).update(settled_at=now + timedelta(seconds=place))
     returned = RedriveItem.objects.filter(letter__in=dead_letters[10:15])
     returned.update(came_back=True)
-    assert waves.find_stop_reason(job) == "Of the last 15 messages 5 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 15 messages, 5 failed again."
     RedriveItem.objects.filter(letter=dead_letters[59]).update(came_back=True)
     returned.filter(letter__in=dead_letters[10:11]).update(came_back=False)
     assert waves.find_stop_reason(job) == "", "5 of the last 50 are 10 per cent"
     RedriveItem.objects.filter(letter=dead_letters[58]).update(came_back=True)
-    assert waves.find_stop_reason(job) == "Of the last 50 messages 6 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 50 messages, 6 failed again."
     job.resumed_at = now + timedelta(seconds=100)
     assert waves.find_stop_reason(job) == "", "somebody looked at those"
 

@@ -56,7 +56,7 @@ def test_unsendable_letters_do_not_count_toward_stopping(job: RedriveJob) -> Non
     change = f"UPDATE registry_redriveitem SET {{}} WHERE job_id = {job.pk} AND position"
     execute_without_triggers(change.format("state = 'refused', is_unfit = true") + " > 24900")
     execute_without_triggers(change.format("came_back = true") + " BETWEEN 24891 AND 24896")
-    assert waves.find_stop_reason(job) == "Of the last 50 messages 6 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 50 messages, 6 failed again."
 
 
 def test_stop_reason_names_returned_and_refused_counts() -> None:
@@ -64,7 +64,7 @@ def test_stop_reason_names_returned_and_refused_counts() -> None:
     assert waves.describe_failures(1, returned_count=0, refused_count=1) == "The last message was refused."
     assert (
         waves.describe_failures(11, returned_count=2, refused_count=1)
-        == "Of the last 11 messages 2 failed again and 1 was refused."
+        == "Of the last 11 messages, 2 failed again and 1 was refused."
     )
 
 

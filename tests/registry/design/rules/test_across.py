@@ -186,7 +186,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[FindingRow]]] = [
                 "critical-on-low",
                 W,
                 "overview.criticality",
-                "This is critical, but depends on weak, which is low: shop → orders → payments → fraud.",
+                "The criticality is critical, but this integration depends on weak, whose criticality is low: "
+                "shop → orders → payments → fraud.",
                 "Raise the criticality of weak, or make sure this integration works while it is down.",
                 ["1.0 of middle", "1.0 of weak"],
             )
@@ -202,7 +203,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[FindingRow]]] = [
                 "low-under-critical",
                 H,
                 "overview.criticality",
-                "This is low, but strong, which is high, depends on it: shop → orders → fraud.",
+                "The criticality is low, but strong, whose criticality is high, depends on this integration: "
+                "shop → orders → fraud.",
                 "Raise the criticality, or agree that strong works while this integration is down.",
                 ["1.0 of strong"],
             )

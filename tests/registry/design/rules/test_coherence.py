@@ -498,7 +498,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-never-opens",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                "30 calls a minute put 15 in a window of 30 s; the breaker needs 20.",
+                "At 30 calls a minute, a window of 30 s has only 15. The breaker needs 20 calls to open.",
                 "Use 7 or a longer window.",
             )
         ],
@@ -572,7 +572,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "concurrency-below-load",
                 "contracts[payments-api].policy.rate_limit.max_concurrent_calls",
-                "6,000 calls a minute of 500 ms keep 50 open; the limit is 10.",
+                "With 6,000 calls a minute that take 500 ms each, 50 run at once. The limit is 10.",
                 "Use 50 or more, unless several instances share the traffic.",
             )
         ],
@@ -677,7 +677,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-below-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                "4 a second are 240 a minute, below 300.",
+                "A burst of 4 a second allows only 240 calls a minute, but the limit is 300.",
                 "Use 5 or more.",
             )
         ],
@@ -688,7 +688,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-above-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                "400 a second are more than 300 in a minute.",
+                "The burst of 400 calls a second is higher than the limit of 300 for a whole minute.",
                 "Use less than 300.",
             )
         ],
@@ -699,7 +699,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-unreachable",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                "300 a minute are 432,000 a day; the quota is 1,000,000.",
+                "The quota of 1,000,000 is never reached: 300 a minute allows 432,000 calls a day.",
                 "Use less than 432,000, or leave the quota out.",
             )
         ],
@@ -710,7 +710,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-in-minutes",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                "At 300 a minute 6,000 last 20 minutes.",
+                "At 300 calls a minute, the daily quota of 6,000 is used up in 20 minutes.",
                 "Raise the quota or lower the rate.",
             )
         ],
@@ -738,7 +738,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "shares-small",
                 "contracts[payments-api].policy.rate_limit.shared_by_instances",
-                "Of 60 calls a minute, each instance has only a few while the registry is away.",
+                "While the registry is unreachable, each instance gets only a few of the 60 calls a minute.",
                 "Make these calls from few instances, or let them wait.",
             )
         ],
@@ -749,7 +749,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-below-load",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                "120 calls a minute are 57,600 in eight hours, more than the quota of 50,000.",
+                "120 calls a minute add up to 57,600 in eight hours, more than the quota of 50,000.",
                 "Raise the quota, or correct the expected calls.",
             )
         ],
@@ -763,7 +763,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-below-load",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                "120 calls a minute are expected, but 100 allowed.",
+                "120 calls a minute are expected, but the limit is 100.",
                 "Allow more than 120, or correct the expected calls.",
             )
         ],
@@ -774,7 +774,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                "300 a minute are allowed, but the provider accepts 200.",
+                "The limit is 300 calls a minute, but the provider accepts only 200.",
                 "Use 200 or less.",
             )
         ],
@@ -785,7 +785,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retries-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                "With 2 retries 300 a minute become 900; 600 are accepted.",
+                "With 2 retries, 300 calls a minute can become 900. The provider accepts 600.",
                 "Use 200 a minute, or fewer retries.",
             )
         ],
@@ -1553,7 +1553,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strong-with-lag",
                 "consistency.model",
-                "Strong, but a lag of 60 s is accepted.",
+                "Consistency is strong, but a lag of 60 s is accepted.",
                 "Choose eventual, or remove the lag.",
             )
         ],
@@ -1945,7 +1945,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-below-normal",
                 "contracts[payments-api].policy.circuit_breaker.failure_percent",
-                "The breaker opens at 50 % of failures, but 50 % may fail by the service levels.",
+                "The breaker opens at 50 % of failures, but the service levels allow 50 %.",
                 "Use much more than 50 %, or promise a lower error rate.",
             )
         ],
@@ -1956,7 +1956,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-alert-below-promise",
                 "monitoring.metrics[integration_error_rate].threshold",
-                "The alert fires above 5 %, but 6 % may fail by the service levels.",
+                "The alert fires above 5 %, but the service levels allow 6 %.",
                 "Use more than 6 %.",
             )
         ],

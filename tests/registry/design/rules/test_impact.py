@@ -38,7 +38,7 @@ def test_more_retries_multiply_with_upstream_retries() -> None:
     )
     assert impacts == [
         Impact(
-            "One call that shop makes can become 6 of payments, 4 before: shop → orders → payments.",
+            "One call from shop can become 6 calls to payments (4 before): shop → orders → payments.",
             "worse",
             (RelatedPlace("shop", "1.0", "approved", "contracts[shop-orders]"),),
         )
@@ -77,16 +77,16 @@ def test_environment_that_differs_is_reported_separately() -> None:
         return build_record(build_contract("orders", "payments", retries=1, environments=environments))
 
     (effect,) = list_impacts(build_with_staging_retries(2), build_with_staging_retries(4), shop=SHOP)
-    assert effect.text.startswith("One call that shop makes can become 10 of payments in staging, 6 before")
+    assert effect.text.startswith("One call from shop can become 10 calls to payments in staging (6 before)")
 
 
 def test_added_or_removed_call_changes_its_chains() -> None:
     call = build_record(build_contract("orders", "payments", retries=2))
     (added,) = list_impacts(None, call, shop=SHOP)
-    assert added.text.startswith("One call that shop makes can become 6 of payments, one before")
+    assert added.text.startswith("One call from shop can become 6 calls to payments (one before)")
     (ended,) = list_impacts(call, build_record(), shop=SHOP)
     assert (ended.text.split(":")[0], ended.verdict) == (
-        "One call that shop makes can become 1 of payments, 6 before",
+        "One call from shop can become 1 call to payments (6 before)",
         "better",
     )
 

@@ -76,9 +76,9 @@ def test_publishing_cannot_bypass_the_promotion_policy(
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     newest = Revision.objects.get(minor=1, major=1)
-    with pytest.raises(Conflict, match="serves only what was served in Production"):
+    with pytest.raises(Conflict, match="only gets versions from Production"):
         releases.publish(newest, later, by=zoe)
-    with pytest.raises(Conflict, match="serves only what was served in Production"):
+    with pytest.raises(Conflict, match="only gets versions from Production"):
         schedules.schedule(newest, later, due_at=timezone.now() + SOON, by=zoe)
 
 
@@ -172,7 +172,10 @@ def test_scheduled_release_never_replaces_a_newer_version(
     releases.promote(approved, place["production"], by=zoe)
     assert schedules.release_due(at=due_at) == 0
     promoted.refresh_from_db()
-    assert (promoted.state, promoted.outcome_note) == ("refused", "1.2 is served there since, which is newer.")
+    assert (promoted.state, promoted.outcome_note) == (
+        "refused",
+        "The newer version 1.2 has gone live there in the meantime.",
+    )
     assert get_served_version(place["production"]) == "1.2"
 
 
