@@ -92,7 +92,7 @@ OTHER_PAGES = (
     Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
     Page("Sign adopted designs", "sign-adopted", words="observed many signatures"),
     Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
-    Page("Retries", "redrives", words="replay redrives dead letters messages"),
+    Page("Redrives", "redrives", words="replay retry retries dead letters messages"),
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),
     Page("Tags", "organisation", "#tags", words="labels"),
     Page("Teams", "teams"),

@@ -61,7 +61,7 @@ def _list_roles(by: Person, *, is_strict: bool) -> list[tuple[str, str, bool]]:
         ("Architect", f"Creates integrations, and edits {editable}.", "architects" in groups),
         ("Lead architect", "Edits the integrations of all teams.", "lead-architects" in groups),
         ("Approver", "Signs as approver, promotes and rolls back releases.", "approvers" in groups),
-        ("On call", "Overrides live settings. Reads and retries all dead letters.", "on-call" in groups),
+        ("On call", "Overrides live settings. Reads and redrives all dead letters.", "on-call" in groups),
         ("Administrator", "Manages people, teams, systems, brokers and service tokens.", "administrators" in groups),
         ("Auditor", "Reads everything and changes nothing.", "auditors" in groups),
         ("External", "Sees only the integrations of their own teams, with their systems and teams.", is_restricted),

@@ -17,7 +17,7 @@ ROLES = {
     "architects": "Architect: writes the design records of their teams",
     "auditors": "Auditor: reads everything and changes nothing",
     "lead-architects": "Lead architect: writes all design records",
-    "on-call": "On call: overrides settings and retries dead letters",
+    "on-call": "On call: overrides settings and redrives dead letters",
 }
 
 

@@ -148,7 +148,7 @@ class EnvironmentForm(forms.Form):
         choices=[("", "As usual here"), *Environment.SecondPerson.choices],
         required=False,
         label="A second person for dead letters",
-        help_text="For retrying and discarding them. The number doesn't apply while you work alone.",
+        help_text="For redriving and discarding them. The number doesn't apply while you work alone.",
     )
     second_person_above = forms.IntegerField(
         required=False, initial=100, label="Number of messages", help_text="What one person may send in 24 hours."

@@ -49,7 +49,7 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
         help_texts = {
             "origin_header": "The topic or queue in which it failed.",
             "id_header": "If it has no other.",
-            "original_message_field": "If a dead letter is an envelope. A retry then sends only this field.",
+            "original_message_field": "If a dead letter is an envelope. A redrive then sends only this field.",
         }
 
     def clean_removed_headers(self) -> list[str]:

@@ -82,8 +82,8 @@ class BrokerForm(forms.Form):
     token_scope = _build_code_field("Token scope")
     management_url = _build_code_field(
         "Management API",
-        "For RabbitMQ, such as https://rabbit.example.com:15671. It lists queues, and shows whether retried messages"
-        " were processed. It gets the same password.",
+        "For RabbitMQ, such as https://rabbit.example.com:15671. It lists queues, and shows whether redriven"
+        " messages were processed. It gets the same password.",
         max_length=500,
     )
     schema_registry_url = _build_code_field(
@@ -152,12 +152,12 @@ class SourceSettingsForm(forms.Form):
         help_text="After this time, the content is deleted. Messages that wait for a decision are kept.",
     )
     max_redrives = forms.IntegerField(
-        initial=3, label="Retried at most", help_text="Messages that fail more often are held until someone decides."
+        initial=3, label="Redriven at most", help_text="Messages that fail more often are held until someone decides."
     )
     returns_within_seconds = forms.IntegerField(
         initial=600,
         label="Back within",
-        help_text="A retried message is done if it doesn't fail again within this time after its acknowledgement.",
+        help_text="A redriven message is done if it doesn't fail again within this time after its acknowledgement.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
     partitioner = forms.ChoiceField(

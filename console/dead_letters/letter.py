@@ -155,7 +155,7 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
     except DomainError as error:
         context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, typed=typed)
         return render(request, EDIT_TEMPLATE, context | {"problems": list_problems(error)}, status=get_status(error))
-    messages.success(request, "Saved. A retry sends the edited message.")
+    messages.success(request, "Saved. A redrive sends the edited message.")
     return redirect("letter", dead_letter.pk)
 
 

@@ -87,7 +87,7 @@ def mark_not_delivered(request: PageRequest, dead_letter: DeadLetter, typed: For
 
 @_letter_action(WhyForm)
 def reopen_and_retry(request: PageRequest, dead_letter: DeadLetter, typed: FormData) -> HttpResponse:
-    actions.reopen(dead_letter.source, [dead_letter.pk], reason=typed["why"] or "To retry it.", by=get_user(request))
+    actions.reopen(dead_letter.source, [dead_letter.pk], reason=typed["why"] or "To redrive it.", by=get_user(request))
     return redirect(reverse("redrive-new", args=[dead_letter.source_id], query={"letters": dead_letter.pk}))
 
 

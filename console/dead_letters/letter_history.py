@@ -9,7 +9,7 @@ from registry.models import DeadLetter, LetterMove, RedriveAttempt
 State = DeadLetter.State
 AttemptState = RedriveAttempt.State
 STATE_TEXTS: Mapping[str, str] = {
-    State.QUEUED: "added to a retry",
+    State.QUEUED: "added to a redrive",
     State.PUBLISHING: "being sent",
     State.PUBLISHED: "confirmed by the broker",
     State.UNCERTAIN: "delivery uncertain",
@@ -17,13 +17,13 @@ STATE_TEXTS: Mapping[str, str] = {
     State.PRESUMED_RESOLVED: "counted as processed",
     State.RETURNED: "failed again",
     State.PARKED: "held back",
-    State.ARCHIVED: "no retry is planned",
+    State.ARCHIVED: "no redrive is planned",
     State.DISCARDED: "content deleted",
     State.EXPIRED: "content deleted after its retention period",
 }
 OPENING_TEXTS: Mapping[str, str] = {
     "": "collected",
-    State.QUEUED: "removed from its retry",
+    State.QUEUED: "removed from its redrive",
     State.PUBLISHING: "not sent",
     State.UNCERTAIN: "open again",
     State.PARKED: "reopened",

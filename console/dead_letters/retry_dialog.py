@@ -32,7 +32,7 @@ from registry.support.errors import DomainError
 
 MAX_NAMES = 6
 FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent")
-NO_REASON = "Retried without a reason"
+NO_REASON = "Redriven without a reason"
 
 
 class RetryForm(ActionForm):

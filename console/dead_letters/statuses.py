@@ -13,7 +13,7 @@ RESULT_UNKNOWN = "sent, result unknown"
 MARKED_DONE = "marked as done by hand"
 LABELS: Mapping[str, str] = {
     "open": "Open",
-    "retrying": "Retrying",
+    "retrying": "Redriving",
     "set_aside": "Set aside",
     "done": "Done",
     "failed_again": "Failed again",
@@ -38,7 +38,7 @@ STATUSES: Mapping[str, tuple[str, str]] = {
 
 def describe(letter: DeadLetter) -> tuple[str, str]:
     if letter.state == State.PARKED and letter.is_undecided:
-        return "open", "held: reopen it to retry"
+        return "open", "held: reopen it to redrive"
     if letter.state == State.UNCERTAIN and letter.is_result_unknown:
         return "open", RESULT_UNKNOWN
     if letter.state == State.PRESUMED_RESOLVED and letter.moved_by_id:

@@ -281,7 +281,7 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
             job.requested_at,
             "requested",
             "up",
-            f"Retry {format_count(job.total, 'message')} of {job.source.owner.name}",
+            f"Redrive {format_count(job.total, 'message')} of {job.source.owner.name}",
             job.source.broker.environment.name,
             f"{job.requested_by.name}: {job.reason}",
             reverse("redrive", args=[job.pk]),

@@ -46,7 +46,7 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
             reverse("connections") + "#telemetry",
             TelemetryServer.objects.exists(),
         ),
-        Step("Add a broker", "See and retry its dead letters.", reverse("broker-new"), Broker.objects.exists()),
+        Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]
     is_alone = Organisation.load_review_mode() == ReviewMode.ALONE
     if has_colleagues or not is_alone:

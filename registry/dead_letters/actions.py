@@ -170,7 +170,7 @@ def _settle(
     )
     ledger.move_all(keys, State.UNCERTAIN, State.PUBLISHED if arrived else State.OPEN, by=by, reason=reason, at=now)
     if active_job and not arrived:
-        ledger.move_all(keys, State.OPEN, State.QUEUED, by=by, reason=f"Retry {active_job.pk}", at=now)
+        ledger.move_all(keys, State.OPEN, State.QUEUED, by=by, reason=f"Redrive {active_job.pk}", at=now)
     _record_event("letter.settled", source, keys, by=by, why=reason, arrived=arrived)
 
 

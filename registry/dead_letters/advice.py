@@ -30,7 +30,7 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
         return Advice(
             "wait",
             "Fix the cause first",
-            "Messages failed in the last ten minutes. If you have fixed it since, you can retry them.",
+            "Messages failed in the last ten minutes. If you have fixed it since, you can redrive them.",
         )
     if fails_schema:
         return Advice("edit", "Correct the messages", "They don't match the schema in the design and would fail again.")
@@ -42,6 +42,6 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
         )
     return Advice(
         "redrive",
-        "Retry them if the cause is fixed",
+        "Redrive them if the cause is fixed",
         "None failed in the last ten minutes. One message is sent first, then ten, then the rest.",
     )

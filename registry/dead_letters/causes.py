@@ -155,7 +155,7 @@ def _lock_for_change(source: DeadLetterSource, by: Person) -> DeadLetterSource:
 def _refuse_during_selection(source: DeadLetterSource) -> None:
     states = (RedriveJob.State.DRAFT, RedriveJob.State.SELECTING)
     if job := source.redrives.filter(state__in=states, selector__has_key="group").first():
-        raise Conflict(f"Retry {job.pk} has not selected its messages yet.", "Start or cancel it first.")
+        raise Conflict(f"Redrive {job.pk} has not selected its messages yet.", "Start or cancel it first.")
 
 
 def _summarize_groups(letters: Sequence[DeadLetter]) -> list[tuple[int, int, int, datetime, datetime]]:

@@ -116,7 +116,7 @@ def _move_to_design(
     if team is None:
         raise Conflict(f"{source.place} was just added to another design.", "Reload the page.")
     if locked_source.redrives.under_way().exclude(state=RedriveJob.State.DRAFT).exists():
-        raise Conflict(f"A retry from {source.place} is under way.", "Wait until it ends, or cancel it.")
+        raise Conflict(f"A redrive from {source.place} is under way.", "Wait until it ends, or cancel it.")
     _write(locked_source, {"integration": integration, "team": None, **topic_fields})
     new_masks = [*masked, *list_personal_fields(get_served_design(locked_source))]
     before = {name: getattr(locked_source, name) for name in (*REFRESHING_SETTINGS, "searchable")}

@@ -101,9 +101,9 @@ require_people_reader = _require(
     rights.may_read_people, "Only administrators and auditors can list people.", ASK_ADMINISTRATOR
 )
 require_letter_editor = _require(rights.may_redrive, "Only people on call can change dead letters.", ASK_ON_CALL)
-require_redriver = _require(rights.may_redrive, "Only people on call can retry dead letters.", ASK_ON_CALL)
+require_redriver = _require(rights.may_redrive, "Only people on call can redrive dead letters.", ASK_ON_CALL)
 require_redrive_controller = _require(
-    rights.may_redrive, "Only people on call can pause and resume retries.", ASK_ON_CALL
+    rights.may_redrive, "Only people on call can pause and resume redrives.", ASK_ON_CALL
 )
 require_releaser = _require(rights.may_release, "Only approvers can publish releases.", "Ask an approver.")
 require_schedule_canceller = _require(
@@ -192,7 +192,7 @@ def require_message_reader(by: Person, letter: DeadLetter) -> None:
 def require_redrive_approver(by: Person, job: RedriveJob) -> None:
     if not rights.may_approve_redrive(by, job):
         raise NotAllowed(
-            "Someone else on call or an approver has to approve a retry.", f"{job.requested_by.name} requested it."
+            "Someone else on call or an approver has to approve a redrive.", f"{job.requested_by.name} requested it."
         )
 
 
@@ -211,7 +211,7 @@ def require_token_revoker(by: Person, token: Token) -> None:
 
 def require_redrive_canceller(by: Person, job: RedriveJob) -> None:
     if not (rights.may_redrive(by) or rights.may_approve_redrive(by, job)):
-        raise NotAllowed("Only people on call and approvers can cancel a retry.", ASK_ON_CALL)
+        raise NotAllowed("Only people on call and approvers can cancel a redrive.", ASK_ON_CALL)
 
 
 def require_thread_resolver(by: Person, thread: Thread) -> None:

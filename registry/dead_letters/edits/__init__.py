@@ -130,7 +130,7 @@ def edit(
     wire_id = f"reg:{uuid.uuid4()}" if is_new_event else base_payload.wire_id
     current_payload = _load_base(locked_letter, newest.pk) if newest else base_payload
     if (after, wire_id) == (current_payload.opened, current_payload.wire_id):
-        raise Conflict("No changes.", "Make a change, or retry the message as it is.")
+        raise Conflict("No changes.", "Make a change, or redrive the message as it is.")
     after = validation.set_event_id(after, wire_id) if is_new_event else after
     encoded_body = base_payload.encoded_body if after.body == before.body else _encode_body(after)
     payload_edit = PayloadEdit.objects.create(

@@ -117,7 +117,7 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     )
     keys = [item.letter_id for item, _ in contents]
     for from_state in (LetterState.QUEUED, LetterState.UNCERTAIN):
-        ledger.move_all(keys, from_state, LetterState.PUBLISHING, reason=f"Retry {job.pk}", at=now)
+        ledger.move_all(keys, from_state, LetterState.PUBLISHING, reason=f"Redrive {job.pk}", at=now)
     RedriveItem.objects.filter(pk__in=[item.pk for item, _ in contents]).update(state=ItemState.SENDING)
     starts_at = max(job.next_send_at or now, now - MAX_CATCH_UP)
     job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute

@@ -72,7 +72,7 @@ def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     RedriveItem.objects.bulk_create(items)
     queued_ids = [redrive_item.letter_id for redrive_item in items if redrive_item.state == ItemState.WAITING]
     ledger.move_all(
-        queued_ids, LetterState.OPEN, LetterState.QUEUED, by=job.requested_by, reason=f"Retry {job.pk}", at=now
+        queued_ids, LetterState.OPEN, LetterState.QUEUED, by=job.requested_by, reason=f"Redrive {job.pk}", at=now
     )
     return True
 

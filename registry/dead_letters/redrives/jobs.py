@@ -172,7 +172,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
     locked_job = lock_job(job)
     if not permissions.may_redrive(by) or by.pk != locked_job.requested_by_id:
         raise NotAllowed(
-            "Only the person who drafted a retry can start it.",
+            "Only the person who drafted a redrive can start it.",
             f"Ask {locked_job.requested_by.name}, or draft your own.",
         )
     _require_state(locked_job, State.DRAFT)
@@ -247,7 +247,7 @@ def change_rate(job: RedriveJob, rate_per_minute: int, *, by: Person) -> Redrive
     approved_rate = max(locked_job.rate_per_minute, locked_job.plan.get("rate_per_minute", 0))
     if locked_job.needs_second and by.pk == locked_job.requested_by_id and rate_per_minute > approved_rate:
         raise NotAllowed(
-            f"This retry needs a second person, and so does a rate above {approved_rate:,} a minute.",
+            f"This redrive needs a second person, and so does a rate above {approved_rate:,} a minute.",
             "Ask someone else who is on call to raise it.",
         )
     record_event("redrive.rate_changed", locked_job, by=by, before=locked_job.rate_per_minute, after=rate_per_minute)
@@ -272,7 +272,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
         DeadLetter.State.QUEUED,
         DeadLetter.State.OPEN,
         by=by,
-        reason=f"Retry {locked_job.pk} was cancelled.",
+        reason=f"Redrive {locked_job.pk} was cancelled.",
         at=now,
     )
     count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
@@ -359,7 +359,7 @@ def _require_same_request(
 ) -> RedriveJob:
     is_same_selection = _strip_relative_times(job.selector) == _strip_relative_times(selector.to_json())
     if job.source_id != source.pk or not is_same_selection or (destination and destination != job.topic):
-        raise Conflict("This idempotency key was used for another retry.", "Use a new key for other messages.")
+        raise Conflict("This idempotency key was used for another redrive.", "Use a new key for other messages.")
     return job
 
 
@@ -398,7 +398,7 @@ def _lock_for_control(job: RedriveJob, by: Person) -> RedriveJob:
 
 def _require_state(job: RedriveJob, *states: str) -> None:
     if job.state not in states:
-        raise Conflict(f"This retry is {job.get_state_display().lower()} now.", "Reload the page.")
+        raise Conflict(f"This redrive is {job.get_state_display().lower()} now.", "Reload the page.")
 
 
 def _get_resume_state(job: RedriveJob) -> str:

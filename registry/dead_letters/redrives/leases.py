@@ -33,7 +33,7 @@ class RateShare:
         return max(1, self.limit // self.redrives)
 
     def __str__(self) -> str:
-        suffix = f", shared by {self.redrives} retries" if self.redrives > 1 else ""
+        suffix = f", shared by {self.redrives} redrives" if self.redrives > 1 else ""
         return f"Slowed to {self.per_minute:,} a minute: {self.contract} allows {self.limit:,}{suffix}."
 
 

@@ -297,7 +297,7 @@ def _list_refusals(
     if not total:
         refusals.append("None of these messages is open.")
     elif total > MAX_LETTERS:
-        refusals.append(f"One retry sends at most {MAX_LETTERS:,} messages; choose fewer.")
+        refusals.append(f"One redrive sends at most {MAX_LETTERS:,} messages; choose fewer.")
     elif stale:
         unchecked = f"{stale:,} of these messages are still being checked. Try again in a minute."
         refusals.append(payloads.find_decryption_problem(route.source) or unchecked)

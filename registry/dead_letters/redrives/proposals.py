@@ -194,7 +194,7 @@ class Proposer:
             return "", ""
         earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)
         if earlier_choices := earlier_jobs.values_list("choices", flat=True).first():
-            return earlier_choices[question.key], "The last retry of this cause went there."
+            return earlier_choices[question.key], "The last redrive of this cause went there."
         if len(queues) == 1:
             return queues[0], ONLY_QUEUE
         location = simplify(question.cause.location)

@@ -25,7 +25,7 @@ CLOCK_DIFFERENCE = timedelta(minutes=1)
 LATE_ARRIVAL = timedelta(minutes=1)
 """A message may still have been on its way during the first search, so there is a second one after this time."""
 MAX_SEARCH_S = 20
-COPY_NOTE = "The destination has a retried copy of it, from an attempt that this retry doesn't know."
+COPY_NOTE = "The destination has a copy of it from an attempt that this redrive has no record of."
 
 
 @dataclass(slots=True)

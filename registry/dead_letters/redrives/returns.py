@@ -69,14 +69,14 @@ def record_return(source: DeadLetterSource, message: BrokerMessage, at: datetime
         return NO_LINEAGE
     attempt = _lock_attempt(source, number)
     if attempt is None:
-        return Lineage(ignored_reason="Its headers name a retry attempt that does not exist for this source.")
+        return Lineage(ignored_reason="Its headers name a redrive attempt that does not exist for this source.")
     parent = attempt.letter
     root = get_header(message.headers, ROOT)
     had_no_room = not root and BROKERS[source.broker.kind].limits_header_count
     if root != str(parent.root_id or parent.pk) and not had_no_room:
-        return Lineage(ignored_reason="Its headers name a retry attempt of another message.")
+        return Lineage(ignored_reason="Its headers name a redrive attempt of another message.")
     if attempt.state == AttemptState.REFUSED:
-        return Lineage(ignored_reason="Its headers name a retry attempt that was not sent.")
+        return Lineage(ignored_reason="Its headers name a redrive attempt that was not sent.")
     return record_return_of(source, attempt, at)
 
 

@@ -161,7 +161,7 @@ def _update_letters(
         )
     else:
         ledger.move_all(keys, from_state, LetterState.OPEN, reason=reason, at=now)
-        ledger.move_all(keys, LetterState.OPEN, LetterState.QUEUED, reason=f"Retry {job.pk}", at=now)
+        ledger.move_all(keys, LetterState.OPEN, LetterState.QUEUED, reason=f"Redrive {job.pk}", at=now)
         _select_unsettled_items(job, keys).update(state=ItemState.WAITING, note=reason)
 
 

@@ -65,7 +65,7 @@ def get_choice(letter: DeadLetter, choices: Choices) -> str:
 
 def explain_skipped(source: DeadLetterSource, conflict: str | None, topic: str) -> str:
     if topic:
-        return f"Its destination is {topic}, which is not part of this retry."
+        return f"Its destination is {topic}, which is not part of this redrive."
     if not conflict:
         return "It doesn't say where it failed, and no destination was chosen for it."
     if source.allowed_destinations or not source.topic:

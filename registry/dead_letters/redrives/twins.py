@@ -15,7 +15,7 @@ RETRIED_STATES = (
     State.PRESUMED_RESOLVED,
     State.RESOLVED,
 )
-NOTE = "It is the same stream message as {}, whose retry reaches this consumer too."
+NOTE = "It is the same stream message as {}, whose redrive reaches this consumer too."
 
 
 def explain_repeated(letters: Sequence[DeadLetter], *, edited: Container[int]) -> dict[int, str]:

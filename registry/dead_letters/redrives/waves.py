@@ -165,7 +165,7 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     reason = clean_remark("why", reason, required=True)
     locked_job = jobs.lock_job(job)
     if not is_wait_skippable(locked_job):
-        raise Conflict("This retry isn't waiting for its messages now.", "Reload the page.")
+        raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
     jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
     locked_job.wait_skipped_at = timezone.now()
     locked_job.trouble = ""

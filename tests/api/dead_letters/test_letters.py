@@ -194,7 +194,7 @@ def test_redrive_accepts_every_letter_list_filter(
     again = post(client, address, age="under-1d", reason="Mended", idempotency_key="11")
     assert (again.status_code, again.json()["id"]) == (201, RedriveJob.objects.get(idempotency_key="11").pk)
     other = post(client, address, age="under-7d", reason="Mended", idempotency_key="11")
-    assert (other.status_code, "another retry" in other.json()["detail"]) == (409, True)
+    assert (other.status_code, "another redrive" in other.json()["detail"]) == (409, True)
 
 
 def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, oncall: Person) -> None:

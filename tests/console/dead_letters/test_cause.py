@@ -59,5 +59,5 @@ def test_cause_page_shows_failure_prior_changes_and_advice(
     assert [change.row.revision.version for change in page.context["changes"]] == ["1.0"]
     client.force_login(mallory)
     page = client.get(url)
-    assert "Retry…" not in text(page)
+    assert "Redrive…" not in text(page)
     assert client.get(f"/dead-letters/{source.pk}/causes/0/").status_code == 404

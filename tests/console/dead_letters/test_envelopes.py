@@ -88,7 +88,7 @@ def test_previews_of_the_original_are_masked(founder, fail, masked):
     DeadLetterSource.objects.update(masked=masked)
     source = fail(ENVELOPES["Base64"])
     pages = text(accept_suggestions(founder, source)) + text(on_call.open_dialog(founder))
-    assert "What a retry sends" in pages and "What the consumer receives" in pages
+    assert "What a redrive sends" in pages and "What the consumer receives" in pages
     assert "jörg" not in pages and ": 712" not in pages
 
 

@@ -41,7 +41,7 @@ def test_setting_a_destination_returns_to_the_same_messages(source, letter, valk
     page = follow(lead, open_dialog(lead, source, group=letter.group_id), "Set a destination")
     assert "dead-letter queue itself" in text(submit(lead, page, "add", topic=source.place))
     dialog = submit(lead, page, "add", topic=RETRY)
-    assert "Retry 2 messages" in text(dialog) and f"2 to {RETRY}" in text(dialog)
+    assert "Redrive 2 messages" in text(dialog) and f"2 to {RETRY}" in text(dialog)
     assert "Nothing was sent" in text(send(lead, dialog, **{"to:none": ""})), "The form counts, not the link."
     assert send(lead, dialog).status_code == 302
     assert sending.drive() == valkey.xlen(RETRY) == 2
@@ -53,8 +53,8 @@ def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, lett
     page = follow(ops_on_call, dialog, "set a destination")
     assert "Send them a link to this page" in text(page)
     saved = submit(paul, page, "add", topic=RETRY)
-    assert f"{RETRY} is a destination now" in text(saved) and "Back to the retry" not in text(saved)
-    send(ops_on_call, send(ops_on_call, follow(ops_on_call, page, "Back to the retry"), **{"to:none": RETRY}))
+    assert f"{RETRY} is a destination now" in text(saved) and "Back to the redrive" not in text(saved)
+    send(ops_on_call, send(ops_on_call, follow(ops_on_call, page, "Back to the redrive"), **{"to:none": RETRY}))
     assert sending.drive() == valkey.xlen(RETRY) == 2
 
 
@@ -62,7 +62,7 @@ def test_a_misspelled_destination_is_replaced_on_the_way(source, letter, lead):
     page = follow(lead, open_dialog(lead, source, group=letter.group_id), "Set a destination")
     page = follow(lead, submit(lead, page, "add", topic="misspelled"), "change the destination")
     page = submit(lead, page, "", remove=source.destinations.get().pk)
-    assert "Retry 2 messages" in text(submit(lead, page, "add", topic=TOPIC))
+    assert "Redrive 2 messages" in text(submit(lead, page, "add", topic=TOPIC))
 
 
 @pytest.mark.parametrize("topic", [TOPIC, "misspelled"], ids=["known", "misspelled"])
@@ -91,7 +91,7 @@ def test_a_broker_that_is_switched_off_or_does_not_answer_links_its_settings(sou
 @pytest.mark.parametrize("target", ["https://example.com/dead-letters/", "nowhere", ""])
 def test_a_way_back_that_leads_elsewhere_is_ignored(source, lead, target):
     url = reverse("source-destinations", args=[source.pk])
-    assert "Back to the retry" not in text(browse(lead).get(url, {"next": target}))
+    assert "Back to the redrive" not in text(browse(lead).get(url, {"next": target}))
     assert browse(lead).post(f"{url}?next={target}", {"topic": TOPIC})["Location"] == url
 
 

@@ -110,7 +110,7 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
     page_text = text(page)
     assert "TimeoutError Not covered by the design. 2 2 2 in the last day, 0 the day before" in page_text
     assert "ValueError Not covered by the design. 1 1" in page_text
-    assert "Retry…" not in page_text
+    assert "Redrive…" not in page_text
     assert "3 when last counted; at most 3" in page.content.decode()
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
 
@@ -121,19 +121,19 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
     ledger.move(parked, State.PARKED, by=oncall)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     list_url = reverse("letters", args=[source.pk])
-    assert "ValueError No message waits for a retry. Change state… of all messages of ValueError 0 1" in text(
+    assert "ValueError No message waits for a redrive. Change state… of all messages of ValueError 0 1" in text(
         client.get(address)
     )
-    assert "Retry… messages" not in text(client.get(address))
+    assert "Redrive… messages" not in text(client.get(address))
     letters.create_letter(source, error_class="ValueError")
-    assert "Retry… messages of ValueError" in text(client.get(address))
-    offered = f'href="{reverse("redrive-new", args=[source.pk])}?q=value">Retry all matching…'
+    assert "Redrive… messages of ValueError" in text(client.get(address))
+    offered = f'href="{reverse("redrive-new", args=[source.pk])}?q=value">Redrive all matching…'
     for state, is_offered in (("", True), ("open", True), ("parked", False)):
         page = markup(client.get(list_url, {"q": "value", "state": state}))
         assert (offered in page.replace("?q=value&amp;", "?q=value")) is is_offered, state
     DeadLetterSource.objects.update(mode="counts")
-    assert "Retry… messages" not in text(client.get(address))
-    assert "Retry all" not in text(client.get(list_url))
+    assert "Redrive… messages" not in text(client.get(address))
+    assert "Redrive all" not in text(client.get(list_url))
 
 
 def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_ann: Client) -> None:
@@ -381,7 +381,7 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
     assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in page_text
     assert "Teapot Not covered by the design." in page_text
-    assert "Old No message waits for a retry." in page_text
+    assert "Old No message waits for a redrive." in page_text
 
 
 def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: Person, by_ann: Client) -> None:

@@ -99,7 +99,7 @@ def test_plan_previews_the_redrive_without_starting(
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
-        "Retry 3 messages",
+        "Redrive 3 messages",
         "1 stays open. The design says: Log, do not retry: fix the request ( payments-api 400 VALIDATION_ERROR).",
         "1 of the selected messages stays open. 1 is left out",
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
@@ -177,7 +177,7 @@ def test_do_not_retry_override_needs_a_reason_and_new_plan(
     form_data = form(page, "retry") | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
     seen = client.post(build_plan_url(source), form_data)
     assert "The plan has changed: it now sends 1." in text(seen)
-    assert "Retry 1 message" in text(seen)
+    assert "Redrive 1 message" in text(seen)
     client.post(build_plan_url(source), form(seen, "retry") | {"act": "send"})
     assert RedriveJob.objects.get().override_reason == "The rule was wrong"
 
@@ -218,7 +218,7 @@ def test_critical_redrive_requires_second_approver(
     assert (response.status_code, "Otto Ops requested it" in text(response)) == (403, True)
     client = browse(zoe)
     assert "Awaiting your approval 1" in text(client.get(reverse("redrives")))
-    assert "Retry 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
+    assert "Redrive 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
     approved_page = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
     assert "Approved. Sending starts now." in text(approved_page)
     job.refresh_from_db()
@@ -436,7 +436,7 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(
 @pytest.mark.slow
 def test_redrive_list_query_count_is_constant(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     client = browse(ops_on_call)
-    assert "No retries yet" in text(client.get(reverse("redrives")))
+    assert "No redrives yet" in text(client.get(reverse("redrives")))
     limit = QueryLimit(10)
     for size in (3, 30):
         for number in range(RedriveJob.objects.count(), size):

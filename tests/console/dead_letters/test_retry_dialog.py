@@ -60,7 +60,7 @@ def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey,
     dialog = open_dialog(lead, source)
     assert f"3 to {TOPIC} billing gets 1 message again payment-workers gets 3 messages again" in text(dialog)
     assert "There is no stream refunds" in text(dialog) and "Sent at once" in text(dialog)
-    assert b'value="send"' in dialog.content and "can't be retried yet" not in text(dialog)
+    assert b'value="send"' in dialog.content and "can't be redriven yet" not in text(dialog)
     assert not source.destinations.exists()
     assert send(lead, dialog).status_code == send(lead, dialog).status_code == 302
     assert sending.drive() == valkey.xlen(TOPIC) == 3
@@ -193,8 +193,8 @@ def test_people_see_six_states(source, valkey, lead):
     send(lead, open_dialog(lead, source, letters=third.pk))
     sending.drive()
     browser, url = browse(lead), reverse("letters", args=[source.pk])
-    assert "Open 1 Retrying 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
-    assert "Open Retrying Set aside Done Failed again Discarded" in text(browser.get(url))
+    assert "Open 1 Redriving 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
+    assert "Open Redriving Set aside Done Failed again Discarded" in text(browser.get(url))
     states = ("open", "retrying", "set_aside", "done", "archived")
     assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]
 

@@ -132,7 +132,7 @@ def test_a_lead_sets_a_destination(source, paul, cora, ops_on_call, django_asser
     assert "not an allowed destination" in plan_all(source, ops_on_call, destination=TOPIC).refusals[0]
     assert browse(cora).post(url, fields).status_code == 403
     assert "dead-letter queue itself" in text(browse(paul).post(url, {"topic": DEAD}))
-    assert "Its first retry needs a second person" in text(browse(paul).post(url, fields, follow=True))
+    assert "Its first redrive needs a second person" in text(browse(paul).post(url, fields, follow=True))
     assert "has a destination already" in text(browse(paul).post(url, fields)).lower()
     plan = plan_all(source, ops_on_call)
     assert (plan.refusals, plan.sending, plan.from_elsewhere, plan.audience.asked_at) == ((), 3, 1, None)
@@ -150,7 +150,7 @@ def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, pa
     source = allow_both(source, paul)
     assert plan_all(source, ops_on_call).other_destinations == (OtherDestination(TOPIC, 1),)
     job = redriving.drive(redriving.start_redrive(source, by=ops_on_call))
-    assert "Retry 2 messages of" in text(browse(zoe).get("/"))
+    assert "Redrive 2 messages of" in text(browse(zoe).get("/"))
     assert f"to {RETRY}" in text(browse(zoe).get(reverse("redrive", args=[job.pk])))
     waiting, now = job.items.filter(state="waiting")[0], timezone.now()
     as_in_release_0_2 = {"number": 1, "fence": 1, "wire_id": "a", "claimed_at": now, "lease_until": now}

@@ -639,7 +639,7 @@ def test_attempt_headers_from_another_source_are_ignored(stream: DeadLetterSourc
     elsewhere = letters.create_source(letters.get_integration(stream), stream.broker, by=stream.consented_by)
     [letter] = collect(elsewhere, build_returned_message(attempt))
     assert (letter.parent, letter.redrive_count) == (None, 0)
-    assert letter.why == "Its headers name a retry attempt that does not exist for this source."
+    assert letter.why == "Its headers name a redrive attempt that does not exist for this source."
     attempt.refresh_from_db()
     assert (attempt.state, DeadLetter.objects.get(pk=attempt.letter_id).state) == ("confirmed", "published")
 

@@ -40,7 +40,7 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
     page = text(browse(ops_on_call).get(reverse("redrive-new", args=[source.pk])))
     for sentence in (
-        "Retry 2 messages",
+        "Redrive 2 messages",
         "4 of the selected messages stay open",
         "2 messages failed in payments",
         "1 message doesn't say where",

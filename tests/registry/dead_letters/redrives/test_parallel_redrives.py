@@ -148,7 +148,7 @@ def test_redrives_to_the_same_topic_share_its_rate_limit(
         fast_forward(start_redrive(*dead_letters[start::3], rate_per_minute=600)) for start in range(3)
     )
     jobs.pause(third, reason="Later", by=ops_on_call)
-    shared = "Slowed to 300 a minute: payments-api allows 600, shared by 2 retries."
+    shared = "Slowed to 300 a minute: payments-api allows 600, shared by 2 redrives."
     assert (measure_rate(first), measure_rate(second)) == ((300, shared), (300, shared))
     jobs.cancel(first, reason="The other goes before", by=ops_on_call)
     assert measure_rate(second) == (600, "")

@@ -123,7 +123,7 @@ def test_oversized_selection_is_refused_before_further_queries(
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_LETTERS", 2)
     with CaptureQueriesContext(connection) as captured:
         plan = make_plan(source, Selector(), by=ops_on_call)
-    assert plan.refusals == ("One retry sends at most 2 messages; choose fewer.",)
+    assert plan.refusals == ("One redrive sends at most 2 messages; choose fewer.",)
     assert (plan.total, plan.others, plan.sending) == (3, 3, 0)
     assert (plan.forbidden, plan.failing_schema, plan.keyed, plan.overtaken) == ((), 0, 0, Overtaken())
     statements = [query["sql"] for query in captured if 'FROM "registry_deadletter"' in query["sql"]]

@@ -97,8 +97,8 @@ def test_mismatched_redrive_headers_are_rejected_with_a_reason(
         returns.record_return(source, other_root, timezone.now()),
     ]
     assert lineages == [
-        Lineage(ignored_reason="Its headers name a retry attempt that does not exist for this source."),
-        Lineage(ignored_reason="Its headers name a retry attempt of another message."),
+        Lineage(ignored_reason="Its headers name a redrive attempt that does not exist for this source."),
+        Lineage(ignored_reason="Its headers name a redrive attempt of another message."),
     ]
     assert returns.record_return(source, BrokerMessage("1-1", b"{}"), timezone.now()) == NO_LINEAGE
     assert list_states(source) == ["published"]

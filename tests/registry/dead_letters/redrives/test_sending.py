@@ -370,7 +370,7 @@ def test_same_idempotency_key_returns_the_same_redrive(source: DeadLetterSource,
     options: dict[str, Any] = {"reason": "Again", "idempotency_key": "once", "by": ops_on_call}
     job = jobs.create_draft(source, {"letters": [first.pk]}, **options)
     assert jobs.create_draft(source, Selector(letters=(first.pk,)), **options) == job
-    with pytest.raises(Conflict, match="used for another retry"):
+    with pytest.raises(Conflict, match="used for another redrive"):
         jobs.create_draft(source, {"letters": [second.pk]}, **options)
     assert RedriveJob.objects.count() == 1
 
