@@ -112,7 +112,7 @@ def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, 
     ):
         write_description(files)
         assert output in run("sync orders-to-payments api --fail-on breaking", code)
-    assert "follows no source" in run("sync orders-to-payments", 2)
+    assert "follows no URL" in run("sync orders-to-payments", 2)
     assert "gone.yaml" in run("lint gone.yaml", 2)
     assert "not from a registry" in run(f"pull --records --to . --url {file_host.url}", 3)
     monkeypatch.setenv("REGISTRY_TOKEN", "reg_wrong")

@@ -213,14 +213,11 @@ def test_migration_hides_error_texts_of_masked_sources(define: Define) -> None:
         for place, names in (("masked", ["email"]), ("plain", []))
     )
     unchecked = letters.create_letter(masked.source, schema_problem=None)
-    import_module("registry.migrations.0035_hidden_in_text").hide(apps, None)
+    migration = import_module("registry.migrations.0035_hidden_in_text")
+    migration.hide(apps, None)
     for letter in (masked, unmasked, unchecked):
         letter.refresh_from_db()
-    assert (masked.message, masked.error_class, masked.schema_problem) == (
-        HIDDEN,
-        HIDDEN,
-        remasking.REDACTED_SCHEMA_PROBLEM,
-    )
+    assert (masked.message, masked.error_class, masked.schema_problem) == (HIDDEN, HIDDEN, migration.UNQUOTED)
     assert DeadLetterGroup.objects.get(pk=masked.group_id).error_class == HIDDEN
     assert (unmasked.message, unmasked.error_class, unmasked.schema_problem) == (text, text, schema_problem)
     assert (unchecked.message, unchecked.error_class, unchecked.schema_problem) == ("", "TimeoutError", None)

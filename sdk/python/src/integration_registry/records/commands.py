@@ -154,7 +154,7 @@ def _read_sources(api: Api, base: str) -> None:
         for source in api.json("GET", f"{base}/sources")["items"]
     ]
     if not sources:
-        raise WrongUsage("This integration follows no source. Name a file or folder.")
+        raise WrongUsage("This integration follows no URL. Name a file or folder.")
     for source in sources:
         print(reports.printable(f"{source['url']}: {source['detail'] or 'No changes.'}"))
     if any(source["outcome"] in ("failed", "waiting") for source in sources):
