@@ -224,7 +224,7 @@ def _describe_quality(traffic: Traffic) -> str:
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
     facts = [f"{format_percent(summary.failed / summary.calls)} errors"]
     if not summary.are_outcomes_known:
-        facts = ["Errors not known (no label says whether calls failed)"]
+        facts = ["Errors not known (no known label says whether calls failed)"]
     counts = {"refused": summary.refused, "without an answer": summary.cut_off + sum(summary.waits.values())}
     facts += [f"{format_percent(count / summary.calls)} {label}" for label, count in counts.items() if count]
     quality = ", ".join([*facts, format_p99(p99) if p99 else "latency not observed"])
