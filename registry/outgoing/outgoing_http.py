@@ -4,11 +4,13 @@ import ipaddress
 import math
 import socket
 import ssl
+import string
 import time
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 import httpcore
 
@@ -16,6 +18,8 @@ from registry.outgoing import outgoing_routes
 
 TIMEOUT_S = 15.0
 MAX_RESPONSE_SIZE = 64_000
+NEXT_ADDRESS_AFTER_S = 2.0
+"""How long one address of a host gets to accept a connection, if the host has more."""
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 IPV4_EMBEDDING_NETWORKS = (ipaddress.IPv6Network("64:ff9b::/96"), ipaddress.IPv6Network("::/96"))
 """NAT64 (RFC 6052) and IPv4-compatible addresses (RFC 4291)."""
@@ -84,7 +88,7 @@ def send(
     with httpcore.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
         try:
             with pool.stream(
-                method, url, headers=list(headers.items()), content=body, extensions={"timeout": timeout}
+                method, _encode_url(url), headers=list(headers.items()), content=body, extensions={"timeout": timeout}
             ) as response:
                 retry_after = [value for name, value in response.headers if name.lower() == b"retry-after"]
                 return Response(
@@ -96,6 +100,14 @@ def send(
             raise
         except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as error:
             raise RequestError(f"{type(error).__name__}: {error}"[:500], error) from None
+
+
+def _encode_url(url: str) -> str:
+    """Return the URL in ASCII, as a browser sends it. What is encoded already stays as it is."""
+    parts = urlsplit(url)
+    if not parts.netloc.isascii():
+        url = url.replace(parts.netloc, parts.netloc.encode("idna").decode(), 1)
+    return quote(url, safe=string.punctuation)
 
 
 def _choose_unguarded_backend(url: str) -> httpcore.NetworkBackend:
@@ -144,9 +156,13 @@ class _GuardedBackend(httpcore.NetworkBackend):
         local_address: str | None = None,
         socket_options: Any = None,
     ) -> httpcore.NetworkStream:
-        address = resolve_allowed_address(host, port, self.allowed)
-        backend = _ProxyBackend() if outgoing_routes.current.uses_proxy(host, address) else httpcore.SyncBackend()
-        return backend.connect_tcp(address, port, timeout, local_address, socket_options)
+        *earlier_addresses, last_address = _list_candidates(host, port, self.allowed)
+        for address in earlier_addresses:
+            with suppress(httpcore.ConnectError, httpcore.ConnectTimeout):
+                short_timeout = min(timeout or TIMEOUT_S, NEXT_ADDRESS_AFTER_S)
+                return httpcore.SyncBackend().connect_tcp(address, port, short_timeout, local_address, socket_options)
+        backend = _ProxyBackend() if outgoing_routes.current.uses_proxy(host, last_address) else httpcore.SyncBackend()
+        return backend.connect_tcp(last_address, port, timeout, local_address, socket_options)
 
     def connect_unix_socket(self, path: str, timeout: float | None = None, socket_options: Any = None) -> Any:
         raise BlockedAddressError("local sockets are not allowed")
@@ -158,14 +174,28 @@ def resolve_allowed_address(host: str, port: int, allowed: tuple[Network, ...]) 
     A name that the operator trusts the proxy to resolve is returned as it is. Raises BlockedAddressError or
     RequestError.
     """
+    return choose_listening_address(_list_candidates(host, port, allowed), port)
+
+
+def _list_candidates(host: str, port: int, allowed: tuple[Network, ...]) -> list[str]:
+    """Return the addresses to try in turn. There is only one if the proxy connects."""
     routes = outgoing_routes.current
     if routes.is_resolved_by_proxy(host):
-        return host
+        return [host]
     addresses = list_allowed_addresses(host, port, allowed)
     if routes.uses_proxy(host, addresses[0]):
         # The system's order says nothing about the proxy, which may have no IPv6.
-        return min(addresses, key=lambda address: ":" in address)
-    return addresses[0]
+        return [min(addresses, key=lambda address: ":" in address)]
+    return [address for address in addresses if not routes.uses_proxy(host, address)]
+
+
+def choose_listening_address(addresses: list[str], port: int) -> str:
+    """Return the first address that accepts a connection, or else the last. For clients that take only one."""
+    *earlier_addresses, last_address = addresses
+    for address in earlier_addresses:
+        with suppress(OSError), socket.create_connection((address, port), NEXT_ADDRESS_AFTER_S):
+            return address
+    return last_address
 
 
 def list_allowed_addresses(host: str, port: int, allowed: tuple[Network, ...]) -> list[str]:

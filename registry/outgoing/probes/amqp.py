@@ -8,7 +8,7 @@ import amqp
 
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing import outgoing_routes
-from registry.outgoing.outgoing_http import RequestError, list_allowed_addresses
+from registry.outgoing.outgoing_http import RequestError, choose_listening_address, list_allowed_addresses
 from registry.outgoing.outgoing_routes import format_authority
 from registry.outgoing.probes.access import Access, get_port
 
@@ -22,9 +22,10 @@ def _check_exchange(request: SyntheticRequest, access: Access, authorities: Path
     parts = urlsplit(request.url)
     tls: dict[str, Any] = {"server_hostname": parts.hostname, "ca_certs": authorities}
     # The library opens its own socket, so it can't use the proxy, and every name has to be checked here.
-    address = list_allowed_addresses(parts.hostname or "", get_port(request.url), access.networks)[0]
+    port = get_port(request.url)
+    address = choose_listening_address(list_allowed_addresses(parts.hostname or "", port, access.networks), port)
     connection = amqp.Connection(
-        host=format_authority(address, get_port(request.url)),
+        host=format_authority(address, port),
         authentication=amqp.sasl.EXTERNAL() if access.certificate else amqp.sasl.PLAIN(*access.login()),
         virtual_host=unquote(parts.path[1:]) or "/",
         ssl=parts.scheme == "amqps" and tls | {"certfile": access.certificate},

@@ -1,6 +1,7 @@
 """Calls a REST or GraphQL provider, and compares status and body with the contract."""
 
 import json
+import time
 
 from registry.design.definitions import schemas
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
@@ -14,8 +15,16 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     if request.body:
         headers["Content-Type"] = "application/json"
     tls = access.create_tls_context() if access.certificate or access.authorities else None
+    ends_at = time.monotonic() + 2 * request.limit_s
     response = outgoing_http.send(
-        request.method, request.url, request.body, headers, allowed=access.networks, timeout_s=request.limit_s, tls=tls
+        request.method,
+        request.url,
+        request.body,
+        headers,
+        allowed=access.networks,
+        timeout_s=request.limit_s,
+        tls=tls,
+        ends_at=ends_at,
     )
     if not (response.status in request.statuses if request.statuses else 200 <= response.status < 300):
         expected = " or ".join(map(str, request.statuses)) or "200 to 299"

@@ -1,0 +1,1 @@
+"""Servers that the registry calls fail, and its other work has to go on."""
