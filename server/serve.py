@@ -12,7 +12,7 @@ from pathlib import Path
 
 from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
-from server.launching.forks import WEB_MODULES, load_shared_code, start_module
+from server.launching.forks import FRONT_MODULES, WEB_MODULES, load_shared_code, share_modules, start_module
 from server.launching.processes import stop_all, wait_while_alive
 from server.launching.programs import lock_folder
 from server.logs import configure_logging
@@ -41,23 +41,20 @@ def main(arguments: list[str]) -> int:
 
 def serve(folder: Path, *, with_front: bool) -> None:
     webs = [make_child("web") for _ in range(env_int("WEB_PROCESSES", default=2, minimum=1))]
-    fronts = [make_child("front")] if with_front else []
+    fronts = [make_child("front", "--wait-for-web")] if with_front else []
     if with_front:
-        env("DATABASE_URL"), env("REDIS_URL")
+        require_variables("DATABASE_URL", "REDIS_URL")
         require_free_port(env("HOST", "127.0.0.1"), env_int("PORT", default=8000))
     sockets = os.environ.setdefault(
         "WEB_SOCKET", str(folder / "web.sock" if with_front else get_web_socket(get_state_folder()))
     )
     os.environ.setdefault("PROMETHEUS_MULTIPROC_DIR", str(folder))
-    if subprocess.run([sys.executable, "-m", "server.prepare", "--static"], check=False).returncode:
-        raise CannotRun("The static files could not be collected. See above.")
-    load_shared_code(WEB_MODULES)
     try:
-        for child in webs:
-            child.start()
-        wait_until_live(webs, Path(sockets))
+        # The front needs neither Django nor the web processes to serve settings, so it doesn't wait for them.
+        share_modules(FRONT_MODULES)
         for child in fronts:
             child.start()
+        start_webs(webs, Path(sockets))
         while True:
             time.sleep(0.2)
             for child in (*webs, *fronts):
@@ -65,16 +62,35 @@ def serve(folder: Path, *, with_front: bool) -> None:
                     log.error(message)
     finally:
         ignore_signals()
-        for group in (fronts, webs):
-            stop_all([(child.process, signal.SIGTERM) for child in group if child.process], seconds=STOPS_WITHIN_S)
+        stop_children(fronts)
+        # Once their front has ended, the web processes have no request left to answer, and would only delay a restart.
+        stop_children(webs, seconds=0 if with_front else STOPS_WITHIN_S)
 
 
-def make_child(name: str) -> Child:
-    return Child(name, partial(start_module, name, [f"server.{name}"]), Path("/dev/stderr"))
+def require_variables(*names: str) -> None:
+    for name in names:
+        env(name)
+
+
+def start_webs(webs: list[Child], sockets: Path) -> None:
+    if subprocess.run([sys.executable, "-m", "server.prepare", "--static"], check=False).returncode:
+        raise CannotRun("The static files could not be collected. See above.")
+    load_shared_code(WEB_MODULES)
+    for child in webs:
+        child.start()
+    wait_until_live(webs, sockets)
+
+
+def stop_children(children: list[Child], *, seconds: float = STOPS_WITHIN_S) -> None:
+    stop_all([(child.process, signal.SIGTERM) for child in children if child.process], seconds=seconds)
+
+
+def make_child(name: str, *options: str) -> Child:
+    return Child(name, partial(start_module, name, [f"server.{name}", *options]), Path("/dev/stderr"))
 
 
 def wait_until_live(webs: list[Child], base: Path) -> None:
-    """Wait for the web processes, so that the port only opens when all requests can be answered."""
+    """Wait for the web processes, so that `serve` ends with an error if they can't start."""
     for child in webs:
         assert child.process
         is_live = partial(web_processes.is_live, web_processes.get_process_socket(base, child.process.pid))

@@ -46,8 +46,9 @@ def load_application(target: str) -> Callable[..., Any]:
     pool_size = env_int("DATABASE_POOL_SIZE", default=env_int("WEB_THREADS", default=8) + 2)
     configure_pool(settings.DATABASES["default"], pool_size)
     application: Callable[..., Any] = resolve_name(target)
-    from server import clock  # needs Django to be set up
+    from server import clock, pool_watch  # need Django to be set up
 
+    pool_watch.start()
     clock.start()
     return application
 

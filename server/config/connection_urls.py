@@ -8,6 +8,8 @@ from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 from server.config.credentials import encode_credentials
 from server.config.environment import BadEnvironment
 
+POOL_TIMEOUT_S = 10
+
 
 def parse_database_url(url: str) -> dict[str, Any]:
     """Return Django's settings for postgresql://user:password@host:port/name?option=value.
@@ -44,7 +46,9 @@ def encode_database_url(url: str) -> str:
 def configure_pool(database: dict[str, Any], size: int) -> None:
     """Let the threads of a process share this many connections. With 0, each thread keeps its own."""
     if size:
-        database["OPTIONS"]["pool"] = {"min_size": 1, "max_size": size, "timeout": 10}
+        database["OPTIONS"]["pool"] = {"min_size": 1, "max_size": size, "timeout": POOL_TIMEOUT_S}
+        # The pool would double its delay between attempts for five minutes. server/pool_watch.py tries every second.
+        database["OPTIONS"]["pool"]["reconnect_timeout"] = 0
     database.update(CONN_MAX_AGE=0 if size else 60, CONN_HEALTH_CHECKS=not size)
 
 

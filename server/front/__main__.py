@@ -32,7 +32,8 @@ def main() -> int:
         interval_s = env_int("REPORT_EVERY_SECONDS", default=30, minimum=30)
         writer = ReportWriter(primary_url, interval_s) if primary_url else None
         front_state = FrontState(database_url=database_url, redis_url=redis_url, folder=state, writer=writer)
-        config = build_config(front_state, env("WEB_SOCKET", str(get_web_socket(state))))
+        socket = env("WEB_SOCKET", str(get_web_socket(state)))
+        config = build_config(front_state, socket, waits_for_web="--wait-for-web" in sys.argv)
     except BadEnvironment as error:
         print(error, file=sys.stderr)
         return 1
@@ -41,9 +42,9 @@ def main() -> int:
     return 0
 
 
-def build_config(state: FrontState, socket: str) -> uvicorn.Config:
+def build_config(state: FrontState, socket: str, *, waits_for_web: bool = False) -> uvicorn.Config:
     return uvicorn.Config(
-        ReverseProxy(state, socket),
+        ReverseProxy(state, socket, waits_for_web=waits_for_web),
         host=env("HOST", "127.0.0.1"),
         port=env_int("PORT", default=8000),
         http=bind_protocol(state),

@@ -37,6 +37,8 @@ HOP_BY_HOP = frozenset(
 )
 TIMEOUTS = {"connect": 5.0, "read": 300.0, "write": 60.0, "pool": 60.0}
 WAIT_FOR_WEB_S = 3.5
+WEB_STARTS_WITHIN_S = 30
+"""How long requests wait for the first web process, if it starts together with the front."""
 Headers = list[tuple[bytes, bytes]]
 RESTARTING_MESSAGE = "The console is restarting. Live settings are still served."
 TIMEOUT_MESSAGE = "The request took too long."
@@ -46,8 +48,9 @@ MALFORMED_MESSAGE = "The request's headers are invalid."
 class ReverseProxy:
     """The ASGI application that passes on requests."""
 
-    def __init__(self, state: FrontState, socket: str) -> None:
+    def __init__(self, state: FrontState, socket: str, *, waits_for_web: bool = False) -> None:
         self.state = state
+        self.web_due_at = time.monotonic() + WEB_STARTS_WITHIN_S if waits_for_web else 0.0
         self.processes = WebProcesses(Path(socket))
 
     async def __call__(self, scope: Any, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
@@ -97,7 +100,7 @@ class ReverseProxy:
 
     async def _try_forward(self, scope: HTTPScope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> bool:
         """Try the web processes in turn. If none is available, retry for a while, since one may be starting."""
-        deadline = time.monotonic() + WAIT_FOR_WEB_S
+        deadline = max(time.monotonic() + WAIT_FOR_WEB_S, self.web_due_at)
         while True:
             processes = await self.processes.list_round_robin()
             for process in processes:
@@ -111,6 +114,7 @@ class ReverseProxy:
                         extensions={"timeout": TIMEOUTS},
                     ) as response:
                         has_started = True
+                        self.web_due_at = 0.0
                         await self._relay_response(scope, response, send)
                         return True
                 except (httpcore.ConnectError, httpcore.ConnectTimeout):

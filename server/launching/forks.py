@@ -16,7 +16,8 @@ from server.launching.processes import Running, spawn
 
 CAN_FORK = sys.platform == "linux"
 """The system libraries of macOS can crash in a copy of a process."""
-WEB_MODULES = ("granian.server.mp", "server.front.protocol")
+FRONT_MODULES = ("server.front.protocol",)
+WEB_MODULES = ("granian.server.mp", *FRONT_MODULES)
 TASK_MODULES = ("registry.tasks", "celery.bin.celery", "celery.apps.worker", "kombu.transport.redis")
 PR_SET_PDEATHSIG = 1
 PR_SET_NAME = 15
@@ -34,6 +35,12 @@ def load_shared_code(modules: Sequence[str]) -> None:
     django.setup()
     reverse("home")  # imports all views
     engines.all()
+    share_modules(modules)
+
+
+def share_modules(modules: Sequence[str]) -> None:
+    if not CAN_FORK:
+        return
     for module in modules:
         import_module(module)
     # The garbage collector writes to each object that it visits, which would give each process its own copy.
