@@ -95,7 +95,7 @@ class EventAdmin(ReadOnlyAdmin):
 
 @admin.register(OutboxMessage)
 class OutboxMessageAdmin(ReadOnlyAdmin):
-    list_display = ("id", "kind", "created_at", "delivered_at", "attempts", "last_error")
+    list_display = ("id", "kind", "created_at", "delivered_at", "given_up_at", "attempts", "last_error")
 
 
 @admin.register(Release, ChainHead)

@@ -84,6 +84,10 @@ class Unreachable(BrokerError):
     """The broker can't be reached, or the connection was lost."""
 
 
+class PermissionMissing(Unreachable):
+    """The broker responds, but ignores a request that the registry's user may not make."""
+
+
 class BrokerBusy(BrokerError):
     """The broker accepts no messages for now. Nothing was sent."""
 

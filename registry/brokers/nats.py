@@ -33,6 +33,7 @@ from .base import (
     NoSuchPlace,
     OutgoingMessage,
     PeekResult,
+    PermissionMissing,
     Place,
     SendOutcome,
     SendStatus,
@@ -276,7 +277,7 @@ class JetStream(LogBroker, Broker):
             reason, last_reason = (str(cause).removeprefix("nats: ") for cause in (error, self.client.last_error))
             # NATS doesn't answer a request that isn't permitted. It reports that separately.
             if "permissions violation" in last_reason.lower():
-                raise Unreachable(f"The registry's NATS user lacks a permission: {last_reason}") from None
+                raise PermissionMissing(f"The registry's NATS user lacks a permission: {last_reason}") from None
             if "authorization violation" in reason.lower():
                 raise Unreachable(f"NATS refuses the login: {reason}") from None
             raise Unreachable(f"NATS is not responding: {reason or type(error).__name__}") from None

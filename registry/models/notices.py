@@ -112,6 +112,7 @@ class Delivery(models.Model):
         )
         indexes = (
             models.Index(fields=("next_attempt_at",), condition=Q(state="waiting"), name="delivery_waiting"),
+            models.Index(fields=("next_attempt_at",), condition=Q(state="given_up"), name="delivery_given_up"),
             models.Index(fields=("webhook", "-id"), name="delivery_by_webhook"),
         )
 
