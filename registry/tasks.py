@@ -1,13 +1,18 @@
-"""Background tasks. Each task only calls a service, which reads its work from the database."""
+"""Background tasks. Each task only calls a service, which reads its work from the database.
 
-from collections.abc import Callable
+Work with other servers is one task for each destination, so that a server that hangs holds up nothing else (ADR 43).
+Keep the names: during an upgrade, an older beat still sends them.
+"""
+
+from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any
 
-from celery import shared_task
+from celery import Task, shared_task
 
-from registry.dead_letters import causes, ledger
-from registry.dead_letters.collection import collecting
-from registry.dead_letters.connecting import consumer_lag, depths, topic_settings
+from registry.dead_letters import causes, design_sync, ledger
+from registry.dead_letters.collection import collecting, refreshing, schema_fetching
+from registry.dead_letters.connecting import connections, consumer_lag, depths, topic_settings
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
 from registry.services import outbox
@@ -21,66 +26,192 @@ from registry.services.authoring import (
     surveys,
     uploads,
 )
+from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
     health_history,
-    heartbeat,
     pact_broker,
     scenario_results,
     service_levels,
     synthetic_runs,
 )
 from registry.services.notifications import deliveries, token_expiry
-from registry.services.observations import comparing, past
+from registry.services.observations import comparing, past, reading
 from registry.services.operations import clean_up
 from registry.services.review import reminders
 
+OWN_BUDGET_S = 290
+GRACE_S = 10
+"""A task that is over its budget gets an exception. If it hasn't ended after this time, its process is killed."""
+STARTS_WITHIN_S = 60
+Step = Callable[[], object]
 
-def define(name: str, *steps: Callable[[], object]) -> Any:
-    """Return a task that runs these steps. Keep its name: during an upgrade, an older beat still sends it."""
+
+def define(name: str, *steps: Step) -> Any:
+    """Return a task that runs these steps."""
 
     def run_steps() -> None:
         for step in steps:
             step()
 
-    return shared_task(run_steps, name=f"registry.tasks.{name}")
+    return _register(run_steps, name, budget_s=OWN_BUDGET_S)
 
 
-deliver_outbox = define("deliver_outbox", outbox.deliver)
-prune_outbox = define("prune_outbox", outbox.prune)
-recheck = define("recheck", rechecks.recheck)
-deliver_webhooks = define("deliver_webhooks", deliveries.deliver)
-prune_deliveries = define("prune_deliveries", deliveries.prune)
-remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
-announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
-survey = define("survey", surveys.run)
-prune_uploads = define("prune_uploads", uploads.prune, attachments.prune)
-read_followed_sources = define("read_followed_sources", followed_sources.read_due)
+def for_each(
+    list_destinations: Callable[[], Iterable[Any]],
+    work: Callable[[Any], object],
+    *,
+    name: str,
+    queue: str,
+    budget_s: int,
+    overlaps: bool = False,
+) -> Step:
+    """Return a step that starts a task with `work` for each destination.
+
+    A destination has one such task at a time. With `overlaps` it can have several, for work with its own leases.
+    """
+
+    def run(task: Task, destination: Any) -> None:
+        def work_with_back_off() -> None:
+            with back_off.enforce():
+                work(destination)
+
+        if overlaps:
+            work_with_back_off()
+        elif turns.run_alone(f"{name}:{destination}", work_with_back_off):
+            start(task, destination, queue=queue)
+
+    task = _register(run, name, budget_s=budget_s, bind=True)
+
+    def start_tasks() -> None:
+        for destination in list_destinations():
+            start(task, destination, queue=queue)
+
+    return start_tasks
+
+
+def start(task: Task, *arguments: Any, queue: str) -> None:
+    task.apply_async(arguments, queue=queue, expires=STARTS_WITHIN_S)
+
+
+def _register(function: Callable[..., None], name: str, *, budget_s: int, bind: bool = False) -> Any:
+    limits = {"soft_time_limit": budget_s, "time_limit": budget_s + GRACE_S}
+    return shared_task(function, name=f"registry.tasks.{name}", bind=bind, **limits)
+
+
+# --- e-mail and webhooks ---------------------------------------------------------------------------------------------
+
+deliver_outbox = define(
+    "deliver_outbox",
+    for_each(outbox.list_due_destinations, outbox.deliver, name="send_messages", queue=queues.DELIVERIES, budget_s=60),
+)
+deliver_webhooks = define(
+    "deliver_webhooks",
+    for_each(
+        deliveries.list_due_webhooks, deliveries.deliver, name="send_events", queue=queues.DELIVERIES, budget_s=60
+    ),
+)
+
+# --- brokers ---------------------------------------------------------------------------------------------------------
+
+
+def for_each_broker(list_brokers: Callable[[], list[int]], work: Callable[[int], object], **options: Any) -> Step:
+    return for_each(list_brokers, work, queue=queues.BROKERS, **options)
+
+
+harvest = define(
+    "harvest",
+    for_each_broker(collecting.list_due_brokers, collecting.collect_all, name="collect", budget_s=240, overlaps=True),
+    for_each_broker(schema_fetching.list_due_brokers, schema_fetching.fetch_due, name="fetch_schemas", budget_s=30),
+    design_sync.sync_idle_sources,
+    refreshing.refresh_all,
+)
+drive_redrives = define(
+    "drive_redrives",
+    sending.update_results,
+    for_each_broker(sending.list_due_brokers, sending.drive, name="drive", budget_s=240, overlaps=True),
+)
+count_depths = define(
+    "count_depths", for_each_broker(connections.list_broker_ids, depths.count_depths, name="count_depth", budget_s=180)
+)
+count_consumer_lags = define(
+    "count_consumer_lags",
+    for_each_broker(connections.list_broker_ids, consumer_lag.count_lags, name="count_lags", budget_s=180),
+)
+read_topic_settings = define(
+    "read_topic_settings",
+    for_each_broker(connections.list_broker_ids, topic_settings.read_due, name="read_topics", budget_s=90),
+)
+
+# --- Prometheus, Git hosts, Pact brokers and checked providers -------------------------------------------------------
+
+
+def for_each_server(list_servers: Callable[[], list[Any]], work: Callable[[Any], object], **options: Any) -> Step:
+    return for_each(list_servers, work, queue=queues.REQUESTS, **options)
+
+
+# There is one comparison for all servers. A request that arrives while it runs starts it again afterwards.
+start_comparison = for_each(
+    lambda: ["all"], lambda _: comparing.run(), name="compare", queue=queues.OWN, budget_s=OWN_BUDGET_S
+)
+
+
+def read_and_compare(server_id: int) -> None:
+    reading.read_due(server_id)
+    start_comparison()
+
+
+def compare_without_telemetry() -> None:
+    """Designs are also compared with their brokers."""
+    if not reading.list_server_ids():
+        start_comparison()
+
+
+observe = define(
+    "observe",
+    for_each_server(reading.list_server_ids, read_and_compare, name="read_telemetry", budget_s=240),
+    compare_without_telemetry,
+)
+read_past_telemetry = define(
+    "read_past_telemetry", for_each_server(past.list_due_servers, past.read_due, name="read_past", budget_s=290)
+)
+read_followed_sources = define(
+    "read_followed_sources",
+    for_each_server(followed_sources.list_due_hosts, followed_sources.read_due, name="read_host", budget_s=240),
+)
+read_pact_brokers = define(
+    "read_pact_brokers",
+    for_each_server(pact_broker.list_broker_urls, pact_broker.read_all, name="read_pact_broker", budget_s=290),
+)
+# Each check has a thread of its own.
+run_checks = define("run_checks", synthetic_runs.run_due)
+run_synthetic_checks = define("run_synthetic_checks", partial(start, run_checks, queue=queues.REQUESTS))
+
+# --- the registry's own work -----------------------------------------------------------------------------------------
+
 keep_time = define(
     "keep_time",
-    heartbeat.beat,
+    heartbeats.record_task,
     overrides.expire_due,
     schedules.release_due,
     rollouts.watch,
     delegations.announce_started,
 )
+recheck = define("recheck", rechecks.recheck)
+remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
+announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
+survey = define("survey", surveys.run)
+take_traffic_snapshot = define("take_traffic_snapshot", service_levels.take_snapshot)
+sample_health = define("sample_health", health_history.sample)
+continue_searches = define("continue_searches", content_search.continue_searches)
+check_books = define("check_books", ledger.check, causes.recount_open)
+prune_outbox = define("prune_outbox", outbox.prune)
+prune_deliveries = define("prune_deliveries", deliveries.prune)
+prune_uploads = define("prune_uploads", uploads.prune, attachments.prune)
 prune_instances = define("prune_instances", instances.prune)
 prune_scenario_results = define("prune_scenario_results", scenario_results.prune)
 prune_alerts = define("prune_alerts", alerts.prune)
-take_traffic_snapshot = define("take_traffic_snapshot", service_levels.take_snapshot)
-sample_health = define("sample_health", health_history.sample)
-observe = define("observe", comparing.run)
-read_past_telemetry = define("read_past_telemetry", past.read_due)
-read_topic_settings = define("read_topic_settings", topic_settings.read_due)
-read_pact_brokers = define("read_pact_brokers", pact_broker.read_all)
-run_synthetic_checks = define("run_synthetic_checks", synthetic_runs.run_due)
 prune_synthetic_checks = define("prune_synthetic_checks", synthetic_runs.prune)
-harvest = define("harvest", collecting.collect_all)
-continue_searches = define("continue_searches", content_search.continue_searches)
-count_depths = define("count_depths", depths.count_depths)
-count_consumer_lags = define("count_consumer_lags", consumer_lag.count_lags)
 prune_letters = define("prune_letters", collecting.prune)
-drive_redrives = define("drive_redrives", sending.drive)
-check_books = define("check_books", ledger.check, causes.recount_open)
 clean_up_old = define("clean_up_old", clean_up.prune)

@@ -7,6 +7,7 @@ from celery import Celery
 from celery.signals import worker_before_create_process, worker_process_init
 
 from server import tracing
+from server.worker_steps import Heartbeat, StandIns
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
 # Django's checks import all views, which tasks don't need. `migrate` runs the same checks.
@@ -15,6 +16,7 @@ os.environ.setdefault("CELERY_SKIP_CHECKS", "1")
 app = Celery("registry")
 app.config_from_object("django.conf:settings", namespace="CELERY")
 app.autodiscover_tasks()
+app.steps["worker"].update((Heartbeat, StandIns))
 
 
 @worker_before_create_process.connect  # type: ignore[untyped-decorator]

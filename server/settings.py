@@ -130,6 +130,7 @@ DATABASES = {"default": parse_database_url(env("DATABASE_URL", _local_database_u
 APP_DATABASE_URL = encode_database_url(env("APP_DATABASE_URL", ""))
 configure_pool(DATABASES["default"], env_int("DATABASE_POOL_SIZE", default=0))
 DATABASES["default"]["OPTIONS"].setdefault("connect_timeout", 5)
+BACKUP_EVERY_HOURS = env_int("BACKUP_EVERY_HOURS", default=24 if PRODUCTION else 0)
 _programs = get_servers_folder() / "bin"
 PG_BIN = env("PG_BIN", str(_programs) if not PRODUCTION and _programs.exists() else "")
 
@@ -318,7 +319,10 @@ REDRIVE_LEASE_SECONDS = env_int("REDRIVE_LEASE_SECONDS", default=60)
 CELERY_BROKER_URL = REDIS.celery
 CELERY_TASK_IGNORE_RESULT = True
 CELERY_TASK_ACKS_LATE = True
-CELERY_TASK_TIME_LIMIT = 300
+# A worker reads all queues in turns, unless it is started with --queues. registry/tasks.py has the time budgets.
+CELERY_TASK_QUEUES = {
+    name: {"exchange": name, "routing_key": name} for name in ("celery", "deliveries", "brokers", "requests")
+}
 CELERY_WORKER_HIJACK_ROOT_LOGGER = False
 CELERY_WORKER_CONCURRENCY = env_int("WORKER_PROCESSES", default=4, minimum=1)
 CELERY_WORKER_PREFETCH_MULTIPLIER = 1

@@ -13,7 +13,9 @@ from django.test import TransactionTestCase
 from pytest_django import DjangoDbBlocker
 
 from registry.models import Integration, Membership, Person, Review, Revision
+from registry.services.background import heartbeats
 from tests import database, landscape, states
+from tests.background import empty_cache as empty_cache
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers import servers
 from tests.support import template_database
@@ -59,6 +61,12 @@ def _tables_are_emptied_after_tests_with_real_transactions() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(TransactionTestCase, "_fixture_teardown", empty_tables)
         yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _worker_and_beat_may_still_be_starting() -> None:
+    """Tests run neither. Otherwise the self-check would begin to report that a minute into the run."""
+    heartbeats.STARTED_AT += 24 * 3_600
 
 
 @pytest.fixture

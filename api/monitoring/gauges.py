@@ -9,7 +9,6 @@ from django.db import connection
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from registry.services.monitoring import heartbeat
 from registry.services.monitoring.waiting_letters import WAITING
 
 
@@ -24,8 +23,6 @@ class ContentCollector(Collector):
                 for *values, amount in cursor.fetchall():
                     family.add_metric([str(label_value) for label_value in values], float(amount or 0))
             yield family
-        text = "Seconds since a worker last reported."
-        yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.get_silent_seconds())
 
 
 SOURCE_LABELS = ("integration", "environment", "place")
@@ -49,6 +46,19 @@ def _build_checks_sql(amount: str) -> str:
         JOIN registry_integration integration ON integration.id = checked.integration_id
         JOIN registry_environment environment ON environment.id = checked.environment_id
         WHERE checked.due_at IS NOT NULL AND checked.outcome <> '' AND integration.state <> 'retired'"""  # noqa: S608
+
+
+def _build_deliveries_sql(amount: str) -> str:
+    """Return an SQL statement over what waits or was given up lately. The argument must be a constant."""
+    return f"""SELECT channel, {amount} FROM (VALUES ('mail'), ('webhook')) AS channels (channel) LEFT JOIN (
+            SELECT 'mail', created_at, given_up_at IS NULL FROM registry_outboxmessage
+            WHERE delivered_at IS NULL AND kind IN ('mail', 'secret_mail')
+                AND (given_up_at IS NULL OR given_up_at > now() - interval '1 day')
+            UNION ALL
+            SELECT 'webhook', delivery.created_at, state = 'waiting' FROM registry_delivery delivery
+            JOIN registry_webhook webhook ON webhook.id = delivery.webhook_id AND webhook.is_active
+            WHERE state = 'waiting' OR state = 'given_up' AND next_attempt_at > now() - interval '1 day'
+        ) AS messages (channel, created_at, is_waiting) USING (channel) GROUP BY channel"""  # noqa: S608
 
 
 GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
@@ -96,18 +106,34 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
     "registry_outbox_waiting": (
         "Messages not delivered yet.",
         (),
-        "SELECT count(*) FROM registry_outboxmessage WHERE delivered_at IS NULL",
+        "SELECT count(*) FROM registry_outboxmessage WHERE delivered_at IS NULL AND given_up_at IS NULL",
     ),
     "registry_outbox_oldest_seconds": (
         "How long the oldest undelivered message has waited.",
         (),
         """SELECT extract(epoch FROM clock_timestamp() - min(created_at))
-        FROM registry_outboxmessage WHERE delivered_at IS NULL""",
+        FROM registry_outboxmessage WHERE delivered_at IS NULL AND given_up_at IS NULL""",
     ),
     "registry_outbox_failing": (
         "Undelivered messages whose delivery failed ten times or more.",
         (),
-        "SELECT count(*) FROM registry_outboxmessage WHERE delivered_at IS NULL AND attempts >= 10",
+        """SELECT count(*) FROM registry_outboxmessage
+        WHERE delivered_at IS NULL AND given_up_at IS NULL AND attempts >= 10""",
+    ),
+    "registry_deliveries_waiting": (
+        "E-mails and webhook events that are not delivered yet.",
+        ("channel",),
+        _build_deliveries_sql("count(*) FILTER (WHERE is_waiting)"),
+    ),
+    "registry_deliveries_oldest_seconds": (
+        "How long the oldest e-mail or webhook event has waited.",
+        ("channel",),
+        _build_deliveries_sql("extract(epoch FROM clock_timestamp() - min(created_at) FILTER (WHERE is_waiting))"),
+    ),
+    "registry_deliveries_given_up": (
+        "E-mails and webhook events that were refused or given up in the last 24 hours.",
+        ("channel",),
+        _build_deliveries_sql("count(*) FILTER (WHERE NOT is_waiting)"),
     ),
     "registry_ledger_imbalance": (
         "Dead letters that don't match their attempts and redrives, at the last check."

@@ -48,7 +48,8 @@ def load_dead_letters(people: dict[str, Person], write: Callable[[str], object])
     sources.change_mode(source, DeadLetterSource.Mode.CURSOR, agreed=True, by=keeper)
     DepthReading.objects.bulk_create(_build_depth_readings(source, [letter.died_at for letter in demo_letters], now))
     count = collecting.collect(source.pk)
-    depths.count_depths()
+    for broker_id in connections.list_broker_ids():
+        depths.count_depths(broker_id)
     write(f"Dead letters of {integration.name}: {count} in {config['place']}")
 
 

@@ -2,31 +2,38 @@
 once.
 """
 
-import functools
 import json
-import logging
+import smtplib
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from itertools import islice
+from functools import partial
 from typing import Any
 
 import redis
-from celery import Celery
 from django.conf import settings
 from django.core.mail import send_mail
+from django.core.mail.message import sanitize_address
 from django.db import transaction
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
+from registry.services.background import delivery_loop, queues
+from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.support import sealing
 
-log = logging.getLogger(__name__)
-
 TASK = "registry.tasks.deliver_outbox"
-MAX_WAIT = timedelta(hours=1)
+MAIL = "mail"
+HINTS = "hints"
+KINDS_BY_DESTINATION = {MAIL: ("mail", "secret_mail"), HINTS: ("release.published",)}
+MAX_WAIT = timedelta(minutes=10)
+MAX_AGE = timedelta(days=5)
+"""A message that fails at this age is given up, as mail servers do (RFC 5321, 4.5.4.1)."""
 RETENTION = timedelta(days=30)
-"""How long delivered messages are kept."""
+"""How long messages are kept after they were delivered or given up."""
+SERVER_CODES = (421, 530)
+"""The mail server is shutting down, or wants a login. Neither is about the message."""
 
 
 def put(kind: str, *payloads: dict[str, Any]) -> None:
@@ -37,7 +44,7 @@ def put(kind: str, *payloads: dict[str, Any]) -> None:
     OutboxMessage.objects.bulk_create(
         OutboxMessage(kind=kind, payload=payload, created_at=now, next_attempt_at=now) for payload in payloads
     )
-    transaction.on_commit(wake_worker)
+    transaction.on_commit(partial(queues.wake_worker, TASK))
 
 
 def put_secret_mail(*, to: str, subject: str, text: str) -> None:
@@ -46,66 +53,49 @@ def put_secret_mail(*, to: str, subject: str, text: str) -> None:
     put("secret_mail", {"to": to, "subject": subject, "sealed_text": sealed})
 
 
-def wake_worker(task: str = TASK) -> None:
-    """Wake a worker. If this fails, the message is only delayed, because a periodic task runs every ten seconds."""
-    try:
-        _get_sender_app().send_task(task, retry=False, ignore_result=True)
-    except Exception:
-        log.warning("could not wake a worker; the outbox is delivered at the next beat", exc_info=True)
+def list_due_destinations() -> list[str]:
+    due_kinds = set(OutboxMessage.objects.due().order_by().values_list("kind", flat=True).distinct())
+    return [destination for destination, kinds in KINDS_BY_DESTINATION.items() if due_kinds.intersection(kinds)]
 
 
-@functools.cache
-def _get_sender_app() -> Celery:
-    """Return a Celery app that only sends, and fails fast so that saving isn't delayed."""
-    app = Celery("doorbell", set_as_current=False)
-    app.config_from_object("django.conf:settings", namespace="CELERY")
-    fail_fast_options = {
-        "max_retries": 1,
-        "interval_start": 0,
-        "interval_step": 0,
-        "socket_connect_timeout": 1,
-        "socket_timeout": 1,
-    }
-    app.conf.broker_transport_options = {**app.conf.broker_transport_options, **fail_fast_options}
-    app.conf.broker_connection_timeout = 1
-    return app
+def deliver(destination: str = MAIL) -> int:
+    """Deliver what is due, the oldest first. Return how many messages arrived."""
+    return delivery_loop.deliver(OutboxChannel(destination))
 
 
-def deliver(*, limit: int = 1_000) -> int:
-    """Deliver what is due, the oldest first. Safe to run concurrently: each worker takes other messages."""
-    outcomes = iter(_deliver_next, None)
-    return sum(islice(outcomes, limit))
+class OutboxChannel:
+    task = TASK
 
+    def __init__(self, destination: str) -> None:
+        self.destination = destination
 
-@transaction.atomic
-def _deliver_next() -> bool | None:
-    """Deliver the next message. Return whether it succeeded, or None if none is due."""
-    now = timezone.now()
-    due = OutboxMessage.objects.filter(delivered_at__isnull=True, next_attempt_at__lte=now).order_by(
-        "next_attempt_at", "id"
-    )
-    message = due.select_for_update(skip_locked=True).first()
-    if message is None:
-        return None
-    message.attempts += 1
-    try:
-        SENDERS[message.kind](message.payload)
-    except Exception as error:
-        message.last_error = f"{type(error).__name__}: {error}"[:1_000].replace("\x00", "")
-        message.next_attempt_at = _compute_next_attempt(now, message.attempts)
-        log.warning("outbox message %s (%s) was not delivered: %s", message.pk, message.kind, message.last_error)
-    else:
-        message.delivered_at = now
-        message.last_error = ""
-    message.save()
-    return message.delivered_at is not None
+    def lock_next(self) -> OutboxMessage | None:
+        due = OutboxMessage.objects.due().filter(kind__in=KINDS_BY_DESTINATION[self.destination])
+        return due.order_by("next_attempt_at", "id").select_for_update(skip_locked=True).first()
+
+    def send(self, message: OutboxMessage) -> Attempt:
+        return SENDERS[message.kind](message.payload)
+
+    def record(self, message: OutboxMessage, attempt: Attempt, duration_ms: int) -> None:
+        now = timezone.now()
+        message.attempts += 1
+        message.last_error = attempt.storable_error
+        if attempt.outcome is Outcome.DELIVERED:
+            message.delivered_at = now
+            if self.destination == MAIL:
+                # The address works again.
+                OutboxMessage.objects.given_up().filter(payload__to=message.payload["to"]).delete()
+        elif attempt.outcome is Outcome.REFUSED or now - message.created_at > MAX_AGE:
+            message.given_up_at = now
+        else:
+            message.next_attempt_at = _compute_next_attempt(now, message.attempts)
+        message.save()
 
 
 def prune(*, limit: int = 10_000) -> int:
-    """Delete up to `limit` messages that were delivered long ago, the oldest first. Undelivered messages are always
-    kept.
-    """
-    old_messages = OutboxMessage.objects.filter(delivered_at__lt=timezone.now() - RETENTION).order_by("id")
+    """Delete up to `limit` messages that ended long ago, the oldest first. Waiting messages are always kept."""
+    cutoff = timezone.now() - RETENTION
+    old_messages = OutboxMessage.objects.filter(Q(delivered_at__lt=cutoff) | Q(given_up_at__lt=cutoff)).order_by("id")
     deleted, _ = OutboxMessage.objects.filter(pk__in=list(old_messages.values_list("pk", flat=True)[:limit])).delete()
     return deleted
 
@@ -114,20 +104,59 @@ def _compute_next_attempt(now: datetime, attempts: int) -> datetime:
     return now + min(timedelta(seconds=2 ** min(attempts, 16)), MAX_WAIT)
 
 
-def _publish_hint(payload: dict[str, Any]) -> None:
-    with redis.Redis.from_url(settings.REDIS_URL, socket_timeout=5, socket_connect_timeout=5) as client:
-        client.publish(CHANNEL, json.dumps(payload))
+def _publish_hint(payload: dict[str, Any]) -> Attempt:
+    try:
+        with redis.Redis.from_url(settings.REDIS_URL, socket_timeout=5, socket_connect_timeout=5) as client:
+            client.publish(CHANNEL, json.dumps(payload))
+    except redis.RedisError as error:
+        return Attempt(Outcome.UNAVAILABLE, f"{type(error).__name__}: {error}")
+    return Attempt(Outcome.DELIVERED)
 
 
-def _send_mail(payload: dict[str, Any]) -> None:
-    send_mail(payload["subject"], payload["text"], None, [payload["to"]])
+def _send_mail(payload: dict[str, Any]) -> Attempt:
+    try:
+        sanitize_address(payload["to"], "utf-8")
+    except ValueError:
+        return Attempt(Outcome.REFUSED, "This is not an e-mail address.")
+    # A header is one line, whatever a title contains.
+    subject = " ".join(payload["subject"].split())
+    try:
+        send_mail(subject, payload["text"], None, [payload["to"]])
+    except smtplib.SMTPRecipientsRefused as error:
+        return _judge_smtp_answer(*next(iter(error.recipients.values())))
+    except smtplib.SMTPDataError as error:
+        return _judge_smtp_answer(error.smtp_code, error.smtp_error)
+    except smtplib.SMTPResponseException as error:
+        # The greeting, the login and the sender are the same for every message.
+        return Attempt(Outcome.UNAVAILABLE, _describe_smtp_answer(error.smtp_code, error.smtp_error))
+    except OSError as error:
+        return Attempt(Outcome.UNAVAILABLE, f"The mail server can't be used: {error}")
+    return Attempt(Outcome.DELIVERED)
 
 
-def _send_secret_mail(payload: dict[str, Any]) -> None:
-    _send_mail(payload | {"text": sealing.get_cipher(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()})
+def _judge_smtp_answer(code: int, text: bytes | str) -> Attempt:
+    error = _describe_smtp_answer(code, text)
+    if code in SERVER_CODES:
+        return Attempt(Outcome.UNAVAILABLE, error)
+    if 500 <= code < 600:
+        return Attempt(Outcome.REFUSED, error)
+    return Attempt(Outcome.FAILED, error)
 
 
-SENDERS: dict[str, Callable[[dict[str, Any]], None]] = {
+def _describe_smtp_answer(code: int, text: bytes | str) -> str:
+    if code < 0:
+        return "The mail server's answer is not SMTP. Check the port and the scheme in EMAIL_URL."
+    if isinstance(text, bytes):
+        text = text.decode(errors="replace")
+    return f"The mail server answered {code} {text}"
+
+
+def _send_secret_mail(payload: dict[str, Any]) -> Attempt:
+    text = sealing.get_cipher(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()
+    return _send_mail(payload | {"text": text})
+
+
+SENDERS: dict[str, Callable[[dict[str, Any]], Attempt]] = {
     "release.published": _publish_hint,
     "mail": _send_mail,
     "secret_mail": _send_secret_mail,

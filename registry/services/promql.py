@@ -15,6 +15,7 @@ from pydantic_core import from_json
 
 from registry.models import TelemetryServer
 from registry.outgoing import outgoing_http, outgoing_routes
+from registry.services.background import back_off
 from registry.support import sealing
 from registry.telemetry.readings import Series
 
@@ -41,6 +42,7 @@ class Client:
 
     def __init__(self, server: TelemetryServer, at_s: float, timeout_s: float = READING_TIMEOUT_S) -> None:
         self.url = server.url
+        self.destination = f"telemetry/{server.pk}"
         self.at_s = at_s
         self.headers = _build_headers(server)
         self.tls = _create_tls_context(server)
@@ -64,8 +66,10 @@ class Client:
         timeout_s = min(QUERY_TIMEOUT_S, self.ends_at - time.monotonic())
         if timeout_s <= 0:
             raise ServerError(f"The server needs more than {READING_TIMEOUT_S:.0f} seconds for one reading.")
+        if problem := back_off.find_problem(self.destination):
+            raise ServerError(problem)
         try:
-            return _post_query(
+            response = _post_query(
                 self.url,
                 {"query": expression, "time": f"{self.at_s:.3f}"},
                 self.headers,
@@ -77,7 +81,11 @@ class Client:
         except outgoing_http.BlockedAddressError as error:
             raise ServerError(f"{error}. An operator can add its network to TELEMETRY_NETWORKS.") from None
         except outgoing_http.RequestError as error:
-            raise ServerError(f"The server doesn't answer ({error}).") from None
+            problem = f"The server doesn't answer ({error})."
+            back_off.record_failure(self.destination, problem)
+            raise ServerError(problem) from None
+        back_off.forget(self.destination)
+        return response
 
 
 def find_problem(server: TelemetryServer) -> str:

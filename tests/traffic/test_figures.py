@@ -75,5 +75,5 @@ def test_the_past_of_series_that_are_younger_than_a_step(build_judge, run_server
         telemetry.connect(url)
         judge.read(recording.MINUTES)
         while TelemetryServer.objects.get().past:
-            past.read_due()
+            past.read_due(*past.list_due_servers())
     judge.check_totals(5)

@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import F
+from django.db.models import F, QuerySet
 from django.utils import timezone
 
 from registry import brokers
 from registry.brokers import BrokerError
 from registry.dead_letters import design_sync, retention, sources
-from registry.dead_letters.collection import message_store, refreshing, schema_fetching
+from registry.dead_letters.collection import message_store, schema_fetching
 from registry.dead_letters.collection.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
 from registry.dead_letters.collection.message_store import (
     StoredBatch,
@@ -37,20 +37,25 @@ drop it after 20 deliveries, so an error that will probably recur isn't retried 
 """
 
 
-def collect_all(*, limit: int = MAX_AT_ONCE) -> int:
-    """Collect from all sources that are read, the least recently read first. Return the number of messages."""
+def list_due_brokers() -> list[int]:
+    return list(_select_due().order_by().values_list("broker", flat=True).distinct())
+
+
+def collect_all(broker_id: int, *, limit: int = MAX_AT_ONCE) -> int:
+    """Collect from the sources of one broker, the least recently read first. Return the number of messages."""
     deadline = time.monotonic() + MAX_RUN_S
-    read_sources = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
-    due = read_sources.without_lease(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
+    due = _select_due().filter(broker=broker_id).order_by(F("looked_at").asc(nulls_first=True), "id")
     count = 0
     for key in list(due.values_list("pk", flat=True)):
         if time.monotonic() > deadline:
             break
         count += collect(key, limit=limit)
-    design_sync.sync_idle_sources()
-    schema_fetching.fetch_due()
-    refreshing.refresh_all()
     return count
+
+
+def _select_due() -> QuerySet[DeadLetterSource]:
+    read_sources = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
+    return read_sources.without_lease(timezone.now())
 
 
 def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:

@@ -33,9 +33,14 @@ def fetch_for(broker: Broker, messages: Iterable[BrokerMessage]) -> None:
     _fetch_due(broker.schemas.filter(schema_id__in=schema_ids, attempts=0))
 
 
-def fetch_due() -> None:
-    """Try again to fetch missing schemas."""
-    _fetch_due(MessageSchema.objects.filter(broker__is_active=True))
+def list_due_brokers() -> list[int]:
+    due = MessageSchema.objects.filter(broker__is_active=True, due_at__lte=timezone.now())
+    return list(due.order_by().values_list("broker", flat=True).distinct())
+
+
+def fetch_due(broker_id: int) -> None:
+    """Try again to fetch the missing schemas of one broker."""
+    _fetch_due(MessageSchema.objects.filter(broker=broker_id))
 
 
 def _fetch_due(rows: QuerySet[MessageSchema]) -> None:

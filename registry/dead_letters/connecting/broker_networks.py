@@ -28,7 +28,9 @@ def check_endpoint(endpoint: Endpoint, *, starts_with_tls: bool = False) -> Endp
                 f"{prefix}Connections there are not allowed: add {_format_network(ip, endpoint.port)} to "
                 "BROKER_NETWORKS."
             )
-    return endpoint if starts_with_tls else Endpoint(ips[0], endpoint.port)
+    if starts_with_tls:
+        return endpoint
+    return Endpoint(outgoing_http.choose_listening_address(ips, endpoint.port), endpoint.port)
 
 
 def list_missing(address: Address) -> list[str]:

@@ -20,7 +20,7 @@ from django.utils import timezone
 from registry import brokers
 from registry.access import permissions
 from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable, UnsupportedOperation
-from registry.brokers.base import refuse_management
+from registry.brokers.base import PermissionMissing, refuse_management
 from registry.brokers.description import InvalidAddress, Login
 from registry.brokers.rabbitmq_management import WRONG_ANSWER, Management
 from registry.dead_letters.collection import refreshing
@@ -38,11 +38,14 @@ from registry.dead_letters.connecting.broker_networks import BlockedConnectionEr
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_http
 from registry.services.audit import events
+from registry.services.background import back_off
 from registry.services.validation import Validator
 from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 
+MANAGEMENT = "management"
+SCHEMA_REGISTRY = "schema-registry"
 MAX_MANAGEMENT_SIZE = 20_000_000
 MANAGEMENT_TIMEOUT_S = 10
 AWS_PROFILE = re.compile(AWS_PREFIX + r"[\w.@+-]{1,100}", re.ASCII)
@@ -118,6 +121,8 @@ def save(
             row.schemas.update(text="", references=[], problem="", attempts=0, due_at=timezone.now())
             refreshing.decode_again(row.sources.all())
         row.schemas.filter(due_at__isnull=False).update(due_at=timezone.now())
+        for service in ("", MANAGEMENT, SCHEMA_REGISTRY):
+            transaction.on_commit(partial(back_off.forget, _name_destination(row, service)))
     if before != fields:
         is_password_changed = before.pop("sealed_password", "") != fields.pop("sealed_password")
         event_data = {"before": before, "after": fields, "kind": kind, "password_changed": is_password_changed}
@@ -140,8 +145,45 @@ def _reset_cursors(broker: Broker) -> None:
 def open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]:  # noqa: A001
     """Open a connection to a place of this broker. Raises BrokerError if it isn't allowed or can't be reached.
 
-    Errors never contain the password, whatever the client reports.
+    Errors never contain the password, whatever the client reports. In a background task, a broker that was just
+    unreachable fails at once with the same error.
     """
+    destination = _name_destination(broker)
+    if problem := back_off.find_problem(destination):
+        raise Unreachable(problem)
+    was_opened = False
+    try:
+        with _open(broker, name, kind) as client:
+            was_opened = True
+            yield client
+    except Unreachable as error:
+        if was_opened and back_off.is_enforced() and _responds(broker):
+            back_off.forget(destination)
+        else:
+            back_off.record_failure(destination, str(error))
+        raise
+    except BrokerError:
+        back_off.forget(destination)
+        raise
+    back_off.forget(destination)
+
+
+def _responds(broker: Broker) -> bool:
+    """Ask the broker as a whole, so that a problem of one place doesn't pause the others."""
+    try:
+        with _open(broker, "") as client:
+            client.list_places()
+    except BrokerError as error:
+        return isinstance(error, PermissionMissing) or not isinstance(error, Unreachable)
+    return True
+
+
+def _name_destination(broker: Broker, service: str = "") -> str:
+    return f"broker/{broker.pk}/{service}"
+
+
+@contextmanager
+def _open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]:
     address = _parse_address(broker)
     credentials = broker_logins.load(broker, BROKERS[broker.kind].choose_login(address.options))
     try:
@@ -173,7 +215,7 @@ def _connect(broker: Broker, place: Place) -> brokers.Broker:
 def get_from_schema_registry(broker: Broker, path: str, max_size: int, ends_at: float) -> outgoing_http.Response:
     """Send a request to the broker's schema registry, which must be in BROKER_NETWORKS too. Raises BrokerError."""
     secret = broker_secrets.read_secret(broker.schema_registry_credentials)
-    return _get(broker, broker.schema_registry_url + path, secret, max_size, ends_at)
+    return _get(broker, SCHEMA_REGISTRY, broker.schema_registry_url + path, secret, max_size, ends_at)
 
 
 def open_management(broker: Broker) -> Management:
@@ -192,6 +234,7 @@ def _ask_management(broker: Broker, path: str) -> Any:
     path = path.replace("{vhost}", quote(unquote(address.path[1:]) or "/", safe=""))
     response = _get(
         broker,
+        MANAGEMENT,
         url + path,
         broker_logins.read_secret(broker),
         MAX_MANAGEMENT_SIZE,
@@ -209,15 +252,22 @@ def _ask_management(broker: Broker, path: str) -> Any:
         raise BrokerError(WRONG_ANSWER) from None
 
 
-def _get(broker: Broker, url: str, secret: str, max_size: int, ends_at: float) -> outgoing_http.Response:
+def _get(broker: Broker, service: str, url: str, secret: str, max_size: int, ends_at: float) -> outgoing_http.Response:
+    destination = _name_destination(broker, service)
+    if problem := back_off.find_problem(destination):
+        raise Unreachable(problem)
     headers = {"Accept": "application/vnd.schemaregistry.v1+json, application/json, */*"}
     if secret:
         is_login = ":" in secret
         headers["Authorization"] = f"Basic {b64encode(secret.encode()).decode()}" if is_login else f"Bearer {secret}"
     try:
-        return broker_networks.send_request(broker, url, headers, max_size=max_size, ends_at=ends_at)
+        response = broker_networks.send_request(broker, url, headers, max_size=max_size, ends_at=ends_at)
     except Unreachable as error:
-        raise Unreachable(broker_secrets.redact(str(error), secret)) from None
+        problem = broker_secrets.redact(str(error), secret)
+        back_off.record_failure(destination, problem)
+        raise Unreachable(problem) from None
+    back_off.forget(destination)
+    return response
 
 
 @dataclass(frozen=True, slots=True)
@@ -264,6 +314,10 @@ def _check_management(broker: Broker) -> ConnectionTest:
     except BrokerError as error:
         return ConnectionTest(False, f"The broker responds, but its management API doesn't. {error}")
     return ConnectionTest(True, "The broker responds.")
+
+
+def list_broker_ids() -> list[int]:
+    return list(Broker.objects.values_list("pk", flat=True))
 
 
 def list_missing_networks(broker: Broker) -> list[str]:

@@ -13,42 +13,38 @@ from registry.dead_letters.connecting import connections
 from registry.models import Broker, ConsumerLag, IndexedTopic, Integration
 
 NEVER = datetime.min.replace(tzinfo=UTC)
-BrokerTopic = tuple[int, str]
-"""The key of a broker, and a topic."""
 
 
-def count_lags() -> int:
-    """Count each group of the records in force, the one counted longest ago first. Return how many were counted."""
-    brokers = {broker.pk: broker for broker in Broker.objects.filter(is_active=True).select_related("environment")}
-    groups_by_topic = _load_consumer_groups(brokers)
-    rows = {(lag.broker_id, lag.topic, lag.consumer_group): lag for lag in ConsumerLag.objects.all()}
-    obsolete_ids = [
-        row.pk for (broker, topic, group), row in rows.items() if group not in groups_by_topic.get((broker, topic), ())
-    ]
+def count_lags(broker_id: int) -> int:
+    """Count each group of the records in force at one broker, the one counted longest ago first. Return how many."""
+    broker = Broker.objects.select_related("environment").filter(pk=broker_id).first()
+    if broker is None:
+        return 0
+    groups_by_topic = _load_consumer_groups(broker)
+    rows = list(ConsumerLag.objects.filter(broker=broker))
+    obsolete_ids = [row.pk for row in rows if row.consumer_group not in groups_by_topic.get(row.topic, ())]
     ConsumerLag.objects.filter(pk__in=obsolete_ids).delete()
-    last_counted: dict[BrokerTopic, datetime] = {}
-    for (broker, topic, _), row in rows.items():
-        last_counted[broker, topic] = min(row.counted_at, last_counted.get((broker, topic), row.counted_at))
+    last_counted: dict[str, datetime] = {}
+    for row in rows:
+        last_counted[row.topic] = min(row.counted_at, last_counted.get(row.topic, row.counted_at))
     deadline = time.monotonic() + MAX_RUN_S
     count = 0
-    for broker_topic in sorted(groups_by_topic, key=lambda key: (last_counted.get(key, NEVER), key)):
+    for topic in sorted(groups_by_topic, key=lambda name: (last_counted.get(name, NEVER), name)):
         if time.monotonic() > deadline:
             break
-        count += _count(brokers[broker_topic[0]], broker_topic[1], sorted(groups_by_topic[broker_topic]))
+        count += _count(broker, topic, sorted(groups_by_topic[topic]))
     return count
 
 
-def _load_consumer_groups(brokers: dict[int, Broker]) -> dict[BrokerTopic, set[str]]:
-    """Return the consumer groups of each topic at the brokers that are connected."""
-    by_slug = defaultdict(list)
-    for row in brokers.values():
-        by_slug[row.slug].append(row.pk)
-    topics = IndexedTopic.objects.filter(revision__integration__in_force=F("revision"), broker__in=by_slug)
+def _load_consumer_groups(broker: Broker) -> dict[str, set[str]]:
+    """Return the consumer groups of each topic, if the broker is connected."""
+    if not broker.is_active:
+        return {}
+    topics = IndexedTopic.objects.filter(revision__integration__in_force=F("revision"), broker=broker.slug)
     topics = topics.exclude(revision__integration__state=Integration.State.RETIRED).exclude(consumer_groups=[])
-    groups_by_topic: dict[BrokerTopic, set[str]] = defaultdict(set)
-    for broker, topic, groups in topics.values_list("broker", "name", "consumer_groups"):
-        for key in by_slug[broker]:
-            groups_by_topic[key, topic].update(groups)
+    groups_by_topic: dict[str, set[str]] = defaultdict(set)
+    for topic, groups in topics.values_list("name", "consumer_groups"):
+        groups_by_topic[topic].update(groups)
     return groups_by_topic
 
 

@@ -13,10 +13,10 @@ from registry.models.dead_letters.letters import select_open_since
 from registry.services.validation import truncate
 
 
-def count_depths() -> int:
-    """Count the messages at each source for its chart, without side effects. Return how many sources were counted."""
+def count_depths(broker_id: int) -> int:
+    """Count the messages at each source of a broker, without side effects. Return how many sources were counted."""
     count = 0
-    active = DeadLetterSource.objects.active().select_related("broker")
+    active = DeadLetterSource.objects.active().filter(broker=broker_id).select_related("broker")
     deadline = time.monotonic() + MAX_RUN_S
     for source in active.order_by(F("looked_at").asc(nulls_first=True), "id"):
         if time.monotonic() > deadline:

@@ -2,7 +2,6 @@
 
 import logging
 import time
-from collections import defaultdict
 from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
@@ -20,40 +19,39 @@ MAX_RUN_S = 30
 NEVER = datetime.min.replace(tzinfo=UTC)
 
 
-def read_due() -> None:
-    """Ask about the topics that were read longest ago, until the time is up."""
-    brokers = {broker.pk: broker for broker in Broker.objects.filter(is_active=True, environment__is_production=True)}
-    kinds = _load_designed_kinds(brokers)
-    rows = {(row.broker_id, row.name): row for row in ObservedTopic.objects.only("broker", "name", "read_at")}
-    ObservedTopic.objects.filter(pk__in=[row.pk for key, row in rows.items() if key not in kinds]).delete()
-    read_times = {key: rows[key].read_at if key in rows else NEVER for key in kinds}
+def read_due(broker_id: int) -> None:
+    """Ask one broker about the topics that were read longest ago, until the time is up."""
+    broker = Broker.objects.select_related("environment").filter(pk=broker_id).first()
+    if broker is None:
+        return
+    kinds = _load_designed_kinds(broker)
+    stored_topics = ObservedTopic.objects.filter(broker=broker)
+    stored_times = dict(stored_topics.values_list("name", "read_at"))
+    stored_topics.filter(name__in=stored_times.keys() - kinds.keys()).delete()
+    read_times = {name: stored_times.get(name, NEVER) for name in kinds}
     deadline = time.monotonic() + MAX_RUN_S
-    outages = dict[int, str]()
-    for (broker_id, name), read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
+    outage = ""
+    for name, read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
         if time.monotonic() > deadline or read_at > timezone.now() - MAX_AGE:
             break
-        topic = ObservedTopic(
-            broker_id=broker_id, name=name, problem=outages.get(broker_id, ""), read_at=timezone.now()
-        )
-        if not topic.problem and not _ask(brokers[broker_id], topic, kinds[broker_id, name]):
-            outages[broker_id] = topic.problem
+        topic = ObservedTopic(broker=broker, name=name, problem=outage, read_at=timezone.now())
+        if not outage and not _ask(broker, topic, kinds[name]):
+            outage = topic.problem
         columns = ("exists", "partitions", "retention_ms", "consumer_groups", "problem", "read_at")
         ObservedTopic.objects.bulk_create(
             [topic], update_conflicts=True, unique_fields=("broker", "name"), update_fields=columns
         )
 
 
-def _load_designed_kinds(brokers: dict[int, Broker]) -> dict[tuple[int, str], str]:
-    ids_by_slug = defaultdict(list)
-    for broker in brokers.values():
-        ids_by_slug[broker.slug].append(broker.pk)
-    kinds: dict[tuple[int, str], str] = {}
-    topics = IndexedTopic.objects.in_force().filter(broker__in=ids_by_slug).exclude(name="")
-    for slug, name, kind, dead_letter in topics.values_list("broker", "name", "kind", "dead_letter"):
-        for broker_id in ids_by_slug[slug]:
-            kinds[broker_id, name] = kind
-            if dead_letter:
-                kinds.setdefault((broker_id, dead_letter), kind)
+def _load_designed_kinds(broker: Broker) -> dict[str, str]:
+    if not (broker.is_active and broker.environment.is_production):
+        return {}
+    kinds: dict[str, str] = {}
+    topics = IndexedTopic.objects.in_force().filter(broker=broker.slug).exclude(name="")
+    for name, kind, dead_letter in topics.values_list("name", "kind", "dead_letter"):
+        kinds[name] = kind
+        if dead_letter:
+            kinds.setdefault(dead_letter, kind)
     return kinds
 
 

@@ -18,7 +18,7 @@ from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
-from registry.services import outbox
+from registry.services.background import queues
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.sealing import DecryptionError, SourceCipher
 
@@ -100,7 +100,7 @@ def _include_new_messages(search: LetterSearch) -> bool:
 def _hand_to_worker(source: DeadLetterSource) -> None:
     running = source.searches.filter(state=State.RUNNING)
     running.filter(pk__in=running.order_by("-pk").values("pk")[MAX_RUNNING:]).update(state=State.STOPPED)
-    transaction.on_commit(lambda: outbox.wake_worker(TASK))
+    transaction.on_commit(lambda: queues.wake_worker(TASK))
 
 
 @transaction.atomic

@@ -18,8 +18,9 @@ from registry.dead_letters.redrives.route import find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED, IS_AWAITED, IS_SENT
-from registry.services import locks, outbox
+from registry.services import locks
 from registry.services.audit import events
+from registry.services.background import queues
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict, NotAllowed
 
@@ -351,7 +352,7 @@ def record_event(kind: str, job: RedriveJob, *, by: Person | None, **more: Any) 
 
 def wake_worker() -> None:
     """Wake a worker at once, instead of at its next regular run."""
-    outbox.wake_worker(TASK)
+    queues.wake_worker(TASK)
 
 
 def _require_same_request(

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from datetime import timedelta
 
-from django.db.models import Exists, F, OuterRef, Q
+from django.db.models import Exists, F, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.brokers import Broker, BrokerBusy, BrokerError, SendingForbidden, SendStatus
@@ -19,6 +19,7 @@ from registry.dead_letters import guarantees, restore_detection
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
 from registry.dead_letters.content.source_schemas import bind_mask
+from registry.dead_letters.redrives import watching
 from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
@@ -27,7 +28,6 @@ from registry.dead_letters.redrives.results import decide_results
 from registry.dead_letters.redrives.round_trip import describe_doubt
 from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
-from registry.dead_letters.redrives.watching import check_destinations
 from registry.dead_letters.redrives.waves import (
     WAITING_FOR_READ,
     advance_when_idle,
@@ -45,6 +45,7 @@ from registry.services.validation import truncate
 from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
+MAX_RUN_S = 60
 SLICE_S = 4.0
 """How many seconds a worker processes one redrive before it turns to the others."""
 WAITING_FOR_BROKER = "Waiting for the broker."
@@ -55,24 +56,39 @@ ItemState = RedriveItem.State
 JobState = RedriveJob.State
 
 
-def drive() -> int:
-    """Run one cycle: mark attempts without a result as unknown, decide about sent messages, and continue all redrives.
-    Return the number of messages sent.
-    """
+def update_results() -> None:
+    """Mark attempts without a result as unknown, and decide about sent messages. Needs no broker."""
     restore_detection.pause_if_restored()
     expire_attempts()
-    check_destinations()
     decide_results()
+
+
+def list_due_brokers() -> list[int]:
+    """Return the brokers that have a redrive to continue, or sent messages to ask about."""
+    broker_ids: set[int] = set()
+    for due_jobs in (_select_due(), watching.select_due()):
+        broker_ids.update(due_jobs.order_by().values_list("source__broker", flat=True).distinct())
+    return sorted(broker_ids)
+
+
+def drive(broker_id: int) -> int:
+    """Ask one broker about sent messages, and continue its redrives. Return the number of messages sent."""
+    restore_detection.pause_if_restored()
+    watching.check_destinations(broker_id)
+    due = _select_due().filter(source__broker=broker_id).order_by(F("next_send_at").asc(nulls_first=True))
+    deadline = time.monotonic() + MAX_RUN_S
+    sent_count = 0
+    for job_id in list(due.values_list("pk", flat=True)):
+        if time.monotonic() > deadline:
+            break
+        sent_count += _advance_safely(job_id)
+    return sent_count
+
+
+def _select_due() -> QuerySet[RedriveJob]:
     now = timezone.now()
-    due = (
-        RedriveJob.objects.needing_worker()
-        .without_lease(now)
-        .filter(Q(next_send_at__isnull=True) | Q(next_send_at__lte=now))
-    )
-    return sum(
-        _advance_safely(key)
-        for key in list(due.order_by(F("next_send_at").asc(nulls_first=True)).values_list("pk", flat=True))
-    )
+    unleased = RedriveJob.objects.needing_worker().without_lease(now)
+    return unleased.filter(Q(next_send_at__isnull=True) | Q(next_send_at__lte=now))
 
 
 def _advance_safely(job_pk: int) -> int:

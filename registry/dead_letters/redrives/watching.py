@@ -4,11 +4,11 @@ import logging
 import time
 from datetime import datetime, timedelta
 
-from django.db.models import Q
+from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from registry.dead_letters.redrives import consumption, jobs, read_back
-from registry.models import RedriveJob
+from registry.models import DeadLetterSource, RedriveJob
 from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
@@ -18,15 +18,22 @@ MAX_INTERVAL = timedelta(minutes=1)
 MAX_INTERVAL_WHEN_ENDED = timedelta(minutes=10)
 
 
-def check_destinations() -> None:
-    """Check the redrives that are due, the one that has waited longest first."""
+def select_due() -> QuerySet[RedriveJob]:
     now = timezone.now()
-    deadline = time.monotonic() + MAX_RUN_S
-    unsearched_ids = set(read_back.select_unsearched(now).order_by().values_list("job", flat=True).distinct())
     unread_ids = set(consumption.select_unread().order_by().values_list("job", flat=True).distinct())
-    due_jobs = RedriveJob.objects.filter(
-        Q(next_check_at__isnull=True) | Q(next_check_at__lte=now), pk__in=unsearched_ids | unread_ids
-    )
+    jobs_with_questions = RedriveJob.objects.filter(pk__in=_list_unsearched_ids(now) | unread_ids)
+    return jobs_with_questions.filter(Q(next_check_at__isnull=True) | Q(next_check_at__lte=now))
+
+
+def _list_unsearched_ids(now: datetime) -> set[int]:
+    return set(read_back.select_unsearched(now).order_by().values_list("job", flat=True).distinct())
+
+
+def check_destinations(broker_id: int) -> None:
+    """Check the redrives of one broker that are due, the one that has waited longest first."""
+    deadline = time.monotonic() + MAX_RUN_S
+    unsearched_ids = _list_unsearched_ids(timezone.now())
+    due_jobs = select_due().filter(source__in=DeadLetterSource.objects.filter(broker=broker_id))
     for job in due_jobs.select_related("source__integration", "source__broker__environment").order_by("next_check_at"):
         if time.monotonic() > deadline:
             return

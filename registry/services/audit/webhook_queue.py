@@ -9,8 +9,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.models import Delivery, Event, IndexedParty, Integration, Webhook
-from registry.services import outbox
 from registry.services.audit import chat_messages, event_names
+from registry.services.background import queues
 
 TASK = "registry.tasks.deliver_webhooks"
 SOURCE = "/registry"
@@ -116,7 +116,7 @@ def queue_deliveries(event: Event, integration: Integration | None) -> None:
 
 def wake_worker() -> None:
     """Wake a worker at once, instead of at its next regular run."""
-    outbox.wake_worker(TASK)
+    queues.wake_worker(TASK)
 
 
 def _find_teams(integration: Integration | None) -> set[str]:

@@ -1,6 +1,7 @@
 """Follows API descriptions at their addresses. Files are fetched before a transaction begins."""
 
 import logging
+import re
 import time
 from datetime import datetime, timedelta
 from urllib.parse import parse_qsl, quote, urlsplit
@@ -8,6 +9,7 @@ from urllib.parse import parse_qsl, quote, urlsplit
 from cryptography.fernet import InvalidToken
 from django.conf import settings
 from django.db import transaction
+from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
@@ -84,10 +86,14 @@ def read_now(source: FollowedSource, *, by: Person) -> FollowedSource:
     return source
 
 
-def read_due() -> None:
-    """Read the sources whose time has come. Each is read by one worker."""
+def list_due_hosts() -> list[str]:
+    return sorted({urlsplit(url).netloc for url in _select_due().values_list("url", flat=True)})
+
+
+def read_due(host: str) -> None:
+    """Read the sources on one host whose time has come. Each is read by one worker."""
     ends_at = time.monotonic() + MAX_TURN_SECONDS
-    while time.monotonic() < ends_at and (source := _claim()):
+    while time.monotonic() < ends_at and (source := _claim(host)):
         try:
             _read(source, by=source.followed_by)
         except Exception as error:
@@ -95,11 +101,14 @@ def read_due() -> None:
             _finish(source, Outcome.FAILED, "An internal error occurred. Ask the operator to check the log.")
 
 
+def _select_due() -> QuerySet[FollowedSource]:
+    due = FollowedSource.objects.filter(due_at__lte=timezone.now())
+    return due.exclude(integration__state=Integration.State.RETIRED)
+
+
 @transaction.atomic
-def _claim() -> FollowedSource | None:
-    due = FollowedSource.objects.filter(due_at__lte=timezone.now()).exclude(
-        integration__state=Integration.State.RETIRED
-    )
+def _claim(host: str) -> FollowedSource | None:
+    due = _select_due().filter(url__regex=rf"^[^/]*//{re.escape(host)}([/?]|$)")
     source = due.select_for_update(skip_locked=True, of=("self",)).order_by("due_at").first()
     if source is not None:
         source.due_at = _compute_due_time(source.schedule)

@@ -3,15 +3,18 @@
 import base64
 import json
 import logging
+import time
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlencode
+from urllib.parse import urlencode, urlsplit
 
 from django.conf import settings
+from django.db.models import QuerySet
 
 from registry.formats.exporters.pact import PactFile, build_pacts
 from registry.models import Integration, System, to_version
 from registry.outgoing import outgoing_http
+from registry.services.background import back_off
 from registry.services.live import pact_status
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
@@ -19,6 +22,7 @@ from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)
 
+BROKER_URL = "in_force__document__testing__pact__broker_url"
 TOKEN = "pact-broker"  # noqa: S105 - the name of a file
 """The file with a token or `user:password`, in the integration's folder in CHECK_SECRETS. Without it, none is sent."""
 
@@ -31,15 +35,15 @@ class MissingResultError(PactBrokerError):
     """The broker works, but has no result for one pact."""
 
 
-def read_all() -> int:
-    """Read the results of all records in force that name a broker, and return how many changed."""
-    integrations = Integration.objects.filter(in_force__document__testing__pact__has_key="broker_url")
-    # Names under .example, like that of the demo's broker, are reserved and never exist.
-    integrations = integrations.exclude(in_force__document__testing__pact__broker_url__regex=r"://[^/]*\.example(/|$)")
+def list_broker_urls() -> list[str]:
+    return list(_select_integrations().order_by().values_list(BROKER_URL, flat=True).distinct())
+
+
+def read_all(broker_url: str) -> int:
+    """Read the results of all records in force that name this broker, and return how many changed."""
+    integrations = _select_integrations().filter(**{BROKER_URL: broker_url}).select_related("in_force")
     changed_count = 0
-    for integration in (
-        integrations.exclude(state=Integration.State.RETIRED).select_related("in_force").iterator(chunk_size=50)
-    ):
+    for integration in integrations.iterator(chunk_size=50):
         problem = ""
         try:
             changed_count += read(integration)
@@ -48,6 +52,13 @@ def read_all() -> int:
             log.warning("no results from the Pact broker of %s: %s", integration.slug, problem)
         pact_status.remember_problem(integration, problem)
     return changed_count
+
+
+def _select_integrations() -> QuerySet[Integration]:
+    integrations = Integration.objects.filter(in_force__document__testing__pact__has_key="broker_url")
+    # Names under .example, like that of the demo's broker, are reserved and never exist.
+    integrations = integrations.exclude(**{f"{BROKER_URL}__regex": r"://[^/]*\.example(/|$)"})
+    return integrations.exclude(state=Integration.State.RETIRED)
 
 
 def read(integration: Integration) -> int:
@@ -105,10 +116,7 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
     query += [("latestby", "cvp"), ("limit", "1")]
     url = f"{broker.rstrip('/')}/matrix?{urlencode(query)}"
     headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
-    try:
-        response = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS)
-    except (outgoing_http.BlockedAddressError, outgoing_http.RequestError) as error:
-        raise PactBrokerError(str(error)) from None
+    response = _send(broker, url, headers)
     if response.status in (401, 403):
         fix = f"An operator puts a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."
         raise PactBrokerError(f"It responded {response.status}. {fix}")
@@ -117,6 +125,20 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
     if response.status != 200:
         raise PactBrokerError(f"It responded {response.status}.")
     return list(json.loads(response.body)["matrix"])
+
+
+def _send(broker: str, url: str, headers: dict[str, str]) -> outgoing_http.Response:
+    destination = f"pact-broker/{urlsplit(broker).netloc}"
+    if problem := back_off.find_problem(destination):
+        raise PactBrokerError(problem)
+    ends_at = time.monotonic() + outgoing_http.TIMEOUT_S
+    try:
+        response = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS, ends_at=ends_at)
+    except (outgoing_http.BlockedAddressError, outgoing_http.RequestError) as error:
+        back_off.record_failure(destination, str(error))
+        raise PactBrokerError(str(error)) from None
+    back_off.forget(destination)
+    return response
 
 
 def _authorize(slug: str) -> dict[str, str]:

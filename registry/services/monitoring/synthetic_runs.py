@@ -1,7 +1,7 @@
 """Runs the synthetic checks that are due. The table is the queue, so any number of workers can run them."""
 
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import lru_cache
@@ -55,8 +55,11 @@ def run_due() -> int:
     deadline = time.monotonic() + MAX_RUN_S
     with ThreadPoolExecutor(THREADS) as pool:
         while time.monotonic() < deadline and (claimed := _claim()):
-            for check, result in zip([check for check, _ in claimed], pool.map(_run_with_retry, claimed), strict=True):
-                _store(check, result)
+            # A provider that hangs keeps a thread, so those that failed last time wait for one.
+            claimed.sort(key=lambda entry: entry[0].outcome == SyntheticCheck.Outcome.FAILED)
+            checks_by_run = {pool.submit(_run_with_retry, check, plan): check for check, plan in claimed}
+            for run in as_completed(checks_by_run):
+                _store(checks_by_run[run], run.result())
             run_count += len(claimed)
     return run_count
 
@@ -101,9 +104,8 @@ def _build_plan(
         return RunPlan(trigger, None, str(error))
 
 
-def _run_with_retry(claimed: tuple[SyntheticCheck, RunPlan]) -> Result:
+def _run_with_retry(check: SyntheticCheck, plan: RunPlan) -> Result:
     """Run a check, and once more if it fails, so that a single lost packet is no outage. Uses no database."""
-    check, plan = claimed
     if plan.request is None:
         return Result(0, plan.problem)
     try:

@@ -7,16 +7,18 @@ import random
 import time
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
-from itertools import islice
+from http import HTTPStatus
 
 from cryptography.fernet import InvalidToken
 from django.conf import settings
-from django.db import transaction
+from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.models import Delivery, DeliveryAttempt, Webhook
 from registry.outgoing import outgoing_http
-from registry.services.audit import events
+from registry.services.audit import events, webhook_queue
+from registry.services.background import delivery_loop
+from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.services.notifications import notices
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
@@ -27,15 +29,69 @@ MAX_ATTEMPTS = 14
 MAX_WAIT = timedelta(hours=6)
 MAX_REQUESTED_DELAY = timedelta(days=1)
 """The maximum delay a receiver can request."""
-HTTP_GONE = 410
+TEMPORARY_STATUSES = (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_EARLY, HTTPStatus.TOO_MANY_REQUESTS)
+MAX_RESPONSE_S = 30
 RETENTION = timedelta(days=30)
 MAX_RETRY_AFTER_S = 10**9
 
 
-def deliver(*, limit: int = 200) -> int:
-    """Send what is due, the oldest first. Safe to run concurrently: each worker takes other deliveries."""
-    outcomes = iter(_deliver_next, None)
-    return sum(islice(outcomes, limit))
+def list_due_webhooks() -> list[int]:
+    return list(_select_due().order_by().values_list("webhook", flat=True).distinct())
+
+
+def deliver(webhook_id: int) -> int:
+    """Send what is due to one webhook, the oldest first. Return how many events arrived."""
+    return delivery_loop.deliver(WebhookChannel(webhook_id))
+
+
+def name_destination(webhook_id: int) -> str:
+    return f"webhook/{webhook_id}"
+
+
+class WebhookChannel:
+    task = webhook_queue.TASK
+
+    def __init__(self, webhook_id: int) -> None:
+        self.webhook_id = webhook_id
+        self.destination = name_destination(webhook_id)
+
+    def lock_next(self) -> Delivery | None:
+        due = _select_due().filter(webhook=self.webhook_id).select_related("webhook")
+        return due.select_for_update(skip_locked=True, of=("self",)).order_by("next_attempt_at", "id").first()
+
+    def send(self, message: Delivery) -> Attempt:
+        try:
+            response = _post(message)
+        except outgoing_http.BlockedAddressError as error:
+            return Attempt(Outcome.UNAVAILABLE, f"Not connected: {error}")
+        except outgoing_http.RequestError as error:
+            return Attempt(Outcome.UNAVAILABLE, str(error))
+        except Conflict as error:
+            return Attempt(Outcome.UNAVAILABLE, error.message)
+        return _judge_response(response)
+
+    def record(self, message: Delivery, attempt: Attempt, duration_ms: int) -> None:
+        now = timezone.now()
+        message.attempts += 1
+        DeliveryAttempt.objects.create(
+            delivery=message, at=now, status=attempt.status, duration_ms=duration_ms, error=attempt.storable_error
+        )
+        if attempt.outcome is Outcome.DELIVERED:
+            message.state = Delivery.State.DELIVERED
+            message.delivered_at = now
+        elif attempt.outcome is Outcome.REFUSED or message.attempts >= MAX_ATTEMPTS:
+            message.state = Delivery.State.GIVEN_UP
+            message.next_attempt_at = now
+        else:
+            message.next_attempt_at = now + max(_compute_backoff(message.attempts), attempt.requested_delay)
+        message.save()
+        if attempt.status == HTTPStatus.GONE:
+            _switch_off(message.webhook)
+
+
+def _select_due() -> QuerySet[Delivery]:
+    waiting = Delivery.objects.filter(state=Delivery.State.WAITING, webhook__is_active=True)
+    return waiting.filter(next_attempt_at__lte=timezone.now())
 
 
 def prune(*, limit: int = 10_000) -> int:
@@ -84,34 +140,6 @@ def _decrypt(sealed: str) -> str:
         raise Conflict("Its secret was encrypted with a different SECRET_KEY.", "Create a new webhook.") from None
 
 
-@transaction.atomic
-def _deliver_next() -> bool | None:
-    """Send the next delivery. Return whether it succeeded, or None if none is due."""
-    now = timezone.now()
-    due = Delivery.objects.filter(state=Delivery.State.WAITING, next_attempt_at__lte=now, webhook__is_active=True)
-    delivery = due.select_for_update(skip_locked=True, of=("self",)).order_by("next_attempt_at", "id").first()
-    if delivery is None:
-        return None
-    webhook = Webhook.objects.get(pk=delivery.webhook_id)
-    started = time.monotonic()
-    status, error, requested_delay = _attempt(webhook, delivery)
-    spent_ms = round((time.monotonic() - started) * 1_000)
-    delivery.attempts += 1
-    DeliveryAttempt.objects.create(delivery=delivery, at=now, status=status, duration_ms=spent_ms, error=error)
-    if not error:
-        delivery.state, delivery.delivered_at = Delivery.State.DELIVERED, timezone.now()
-    elif status == HTTP_GONE:
-        delivery.state = Delivery.State.GIVEN_UP
-        _switch_off(webhook)
-    elif delivery.attempts >= MAX_ATTEMPTS:
-        delivery.state = Delivery.State.GIVEN_UP
-    else:
-        delivery.next_attempt_at = timezone.now() + max(_compute_backoff(delivery.attempts), requested_delay)
-        _postpone_others(delivery)
-    delivery.save()
-    return not error
-
-
 def _switch_off(webhook: Webhook) -> None:
     """Disable a webhook whose receiver answered that it is permanently gone."""
     webhook.is_active = False
@@ -125,46 +153,31 @@ def _switch_off(webhook: Webhook) -> None:
     notices.notify_webhook_disabled(webhook)
 
 
-def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, timedelta]:
-    """Send a delivery. Return the response status, the error ("" for none), and the delay the receiver requested."""
+def _post(delivery: Delivery) -> outgoing_http.Response:
+    webhook = delivery.webhook
     body = delivery.body.encode()
-    now = timezone.now()
-    no_delay = timedelta()
-    try:
-        if webhook.is_chat:
-            url = _decrypt(webhook.sealed_url)
-            headers = {"Content-Type": "application/json; charset=utf-8"}
-        else:
-            old_secrets = _list_replaced_secrets(webhook, now)
-            url = webhook.url
-            headers = build_signed_headers(decrypt_secret(webhook), delivery.event_id, body, now, *old_secrets)
-        response = outgoing_http.send("POST", url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
-    except outgoing_http.BlockedAddressError as error:
-        return None, f"Not connected: {error}"[:500], no_delay
-    except outgoing_http.RequestError as request_error:
-        return None, str(request_error)[:500], no_delay
-    except Conflict as secret_error:
-        return None, secret_error.message, no_delay
-    if 200 <= response.status < 300:
-        return response.status, "", no_delay
-    excerpt = response.body.decode("utf-8", "replace").replace("\x00", "").strip()[:200]
-    requested_delay = min(_parse_retry_after(response.retry_after, now), MAX_REQUESTED_DELAY)
-    return response.status, f"Answered {response.status}. {excerpt}".strip(), requested_delay
+    if webhook.is_chat:
+        url = _decrypt(webhook.sealed_url)
+        headers = {"Content-Type": "application/json; charset=utf-8"}
+    else:
+        now = timezone.now()
+        old_secrets = _list_replaced_secrets(webhook, now)
+        url = webhook.url
+        headers = build_signed_headers(decrypt_secret(webhook), delivery.event_id, body, now, *old_secrets)
+    ends_at = time.monotonic() + MAX_RESPONSE_S
+    return outgoing_http.send("POST", url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS, ends_at=ends_at)
 
 
-def _postpone_others(failed_delivery: Delivery) -> None:
-    """Postpone all other deliveries to the same address, so that an unresponsive receiver doesn't block the queue."""
-    others = list(
-        Delivery.objects.filter(
-            webhook=failed_delivery.webhook_id,
-            state=Delivery.State.WAITING,
-            next_attempt_at__lt=failed_delivery.next_attempt_at,
-        )
-        .exclude(pk=failed_delivery.pk)
-        .select_for_update(skip_locked=True)
-        .values_list("pk", flat=True)
-    )
-    Delivery.objects.filter(pk__in=others).update(next_attempt_at=failed_delivery.next_attempt_at)
+def _judge_response(response: outgoing_http.Response) -> Attempt:
+    status = response.status
+    if 200 <= status < 300:
+        return Attempt(Outcome.DELIVERED, status=status)
+    excerpt = response.body.decode("utf-8", "replace").strip()[:200]
+    error = f"Answered {status}. {excerpt}".strip()
+    if status < 500 and status not in TEMPORARY_STATUSES:
+        return Attempt(Outcome.REFUSED, error, status)
+    requested_delay = min(_parse_retry_after(response.retry_after, timezone.now()), MAX_REQUESTED_DELAY)
+    return Attempt(Outcome.UNAVAILABLE, error, status, requested_delay)
 
 
 def _compute_backoff(attempts: int) -> timedelta:

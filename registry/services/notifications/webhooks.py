@@ -4,6 +4,7 @@ import base64
 import secrets
 from collections.abc import Iterable
 from datetime import timedelta
+from functools import partial
 from urllib.parse import urljoin
 
 from cryptography.fernet import InvalidToken
@@ -16,6 +17,8 @@ from registry.models import Delivery, Person, Team, Webhook
 from registry.outgoing import outgoing_http
 from registry.services.audit import events, webhook_queue
 from registry.services.audit.webhook_queue import KINDS
+from registry.services.background import back_off
+from registry.services.notifications import deliveries
 from registry.services.validation import Validator
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
@@ -70,6 +73,7 @@ def save(
         row.sealed_secret = _encrypt(secret)
     if before != fields or seals_url:
         row.save()
+        transaction.on_commit(partial(_try_again, row.pk))
         kind = "webhook.changed" if before else "webhook.added"
         events.record(kind, by=by, subject=f"webhook/{row.pk}", data={"before": before, "after": fields})
     return row, "" if row.is_chat else secret
@@ -118,7 +122,8 @@ def redeliver(delivery: Delivery, *, by: Person) -> Delivery:
     """Send a delivery again at once, whatever its state is: the same event with the same ID."""
     permissions.require_webhook_editor(by)
     locked_delivery = Delivery.objects.select_for_update(of=("self",)).select_related("webhook").get(pk=delivery.pk)
-    if locked_delivery.state == Delivery.State.WAITING and locked_delivery.next_attempt_at <= timezone.now():
+    is_due = locked_delivery.state == Delivery.State.WAITING and locked_delivery.next_attempt_at <= timezone.now()
+    if is_due and not back_off.is_paused(deliveries.name_destination(locked_delivery.webhook_id)):
         raise Conflict("It is already being delivered.", "Check again in a moment.")
     locked_delivery.state = Delivery.State.WAITING
     locked_delivery.delivered_at = None
@@ -131,8 +136,13 @@ def redeliver(delivery: Delivery, *, by: Person) -> Delivery:
         subject=f"webhook/{locked_delivery.webhook_id}",
         data={"event": locked_delivery.event_id},
     )
-    transaction.on_commit(webhook_queue.wake_worker)
+    transaction.on_commit(partial(_try_again, locked_delivery.webhook_id))
     return locked_delivery
+
+
+def _try_again(webhook_id: int) -> None:
+    back_off.forget(deliveries.name_destination(webhook_id))
+    webhook_queue.wake_worker()
 
 
 def _generate_secret() -> str:

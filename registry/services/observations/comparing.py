@@ -1,4 +1,4 @@
-"""One run of the worker: reads all telemetry, and compares it with all designs."""
+"""Compares the stored telemetry with all designs."""
 
 import time
 from contextlib import suppress
@@ -10,7 +10,7 @@ from django.utils import timezone
 from redis.exceptions import RedisError
 
 from registry.models import ObservedReading, TelemetryServer
-from registry.services.observations import contract_readings, entries, reading, topics
+from registry.services.observations import contract_readings, entries, topics
 from registry.services.observations.calls import CallComparison
 from registry.services.observations.designs import Designs
 from registry.services.observations.naming import Names
@@ -22,7 +22,6 @@ LOCK = "SELECT pg_try_advisory_xact_lock(hashtext('compare observations'))"
 
 
 def run() -> None:
-    reading.read_all()
     with suppress(RedisError):
         if cache.get(PAUSE_KEY):
             refresh_readings()

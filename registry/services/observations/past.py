@@ -18,10 +18,14 @@ STEPS = list(pairwise(HOURS_AGO))
 MAX_RUN_S = 15
 
 
-def read_due() -> None:
+def list_due_servers() -> list[int]:
+    return list(TelemetryServer.objects.filter(past__has_key="until").values_list("pk", flat=True))
+
+
+def read_due(server_id: int) -> None:
     """Continue for a few seconds, so that other tasks get their turn."""
     deadline = time.monotonic() + MAX_RUN_S
-    for server in TelemetryServer.objects.filter(past__has_key="until"):
+    for server in TelemetryServer.objects.filter(pk=server_id):
         while "until" in server.past and time.monotonic() < deadline and _read_step(server):
             if not server.past:
                 # The pages stop warning now, so their figures must include the past.

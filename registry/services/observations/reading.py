@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from django.db import transaction
-from django.db.models import F
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.formats.monitoring.telemetry import BY_NAME, DISCOVERY, SOURCES, Source
@@ -51,11 +51,14 @@ class Reading:
         return bool(self.pairs) and not any(source["problem"] for source in self.sources)
 
 
-def read_all() -> None:
-    for server in TelemetryServer.objects.order_by(F("read_at").asc(nulls_first=True)):
-        at = timezone.now() - SETTLING_TIME
-        if server.read_at is None or server.read_at < at:
-            read(server, at=at)
+def list_server_ids() -> list[int]:
+    return list(TelemetryServer.objects.values_list("pk", flat=True))
+
+
+def read_due(server_id: int) -> None:
+    at = timezone.now() - SETTLING_TIME
+    for server in TelemetryServer.objects.filter(Q(read_at__isnull=True) | Q(read_at__lt=at), pk=server_id):
+        read(server, at=at)
 
 
 def read(server: TelemetryServer, *, at: datetime | None = None) -> None:

@@ -11,8 +11,8 @@ from registry.access import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.models import Environment, LeftOutCalls, Measurement, ObservedReading, Person, TelemetryServer
 from registry.outgoing import outgoing_http
-from registry.services import outbox
 from registry.services.audit import events
+from registry.services.background import queues
 from registry.services.validation import Validator
 from registry.support import sealing
 
@@ -80,7 +80,7 @@ def connect(
     server.save()
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("telemetry.connected", by=by, subject=f"environment/{environment.slug}", data=details)
-    transaction.on_commit(lambda: outbox.wake_worker("registry.tasks.observe"))
+    transaction.on_commit(lambda: queues.wake_worker("registry.tasks.observe"))
     return server
 
 

@@ -6,11 +6,10 @@ import json
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import envelopes
 from registry.dead_letters.content.payloads import PlainPayload
-from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, RedriveItem
+from tests import background
 from tests.console.browsing import text
 from tests.registry.dead_letters.brokers import on_call
 from tests.registry.dead_letters.brokers.on_call import founder as founder
@@ -38,7 +37,7 @@ def fail(founder, stream, settings):
     def add_dead_letter(envelope):
         details = {"topic": stream.name, "consumer_group": "payment-workers", "attempts": 4, "failedAt": 1700000000.5}
         stream.client.xadd(dead, {"body": json.dumps(envelope | details)})
-        collecting.collect_all()
+        background.collect_all()
         return DeadLetterSource.objects.get()
 
     yield add_dead_letter
@@ -62,7 +61,7 @@ def test_suggested_conventions_open_the_envelope(founder, stream, fail, kind):
     assert (letter.message, letter.consumer, letter.attempts) == ("No price", "payment-workers", 4)
     assert letter.died_at.year == 2023
     assert "9007199254740993" in on_call.retry(founder)
-    sending.drive()
+    background.drive_redrives()
     assert [message["body"] for message in stream.messages()] == [BODY]
     fail(ENVELOPES[kind])
     assert redriving.list_states(source) == ["returned", "open"]
@@ -75,10 +74,10 @@ def test_envelope_is_only_sent_whole_if_a_person_chooses_that(founder, stream, f
     assert "Nothing was sent" in text(on_call.submit(founder, on_call.open_dialog(founder), "retry", act="send"))
     fail({"number": 2, "error": "No price"})
     on_call.retry(founder)
-    sending.drive()
+    background.drive_redrives()
     assert "looks like an envelope" in RedriveItem.objects.get(state="skipped").note
     on_call.submit(founder, on_call.open_dialog(founder), "retry", act="send", sends_envelopes="on")
-    sending.drive()
+    background.drive_redrives()
     assert ["originalMessage" in message["body"] for message in stream.messages()] == [False, True]
 
 

@@ -5,8 +5,8 @@ from bs4 import BeautifulSoup
 from django.urls import reverse
 
 from registry.dead_letters import destinations
-from registry.dead_letters.redrives import sending
 from registry.models import Broker, DeadLetterSource, Environment
+from tests import background
 from tests.console.browsing import browse, form, text
 from tests.console.dead_letters.test_retry_dialog import add_letters, open_dialog, send
 from tests.console.dead_letters.test_retry_dialog import lead as lead
@@ -44,7 +44,7 @@ def test_setting_a_destination_returns_to_the_same_messages(source, letter, valk
     assert "Redrive 2 messages" in text(dialog) and f"2 to {RETRY}" in text(dialog)
     assert "Nothing was sent" in text(send(lead, dialog, **{"to:none": ""})), "The form counts, not the link."
     assert send(lead, dialog).status_code == 302
-    assert sending.drive() == valkey.xlen(RETRY) == 2
+    assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
 def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, letter, valkey, ops_on_call, paul):
@@ -55,7 +55,7 @@ def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, lett
     saved = submit(paul, page, "add", topic=RETRY)
     assert f"{RETRY} is a destination now" in text(saved) and "Back to the redrive" not in text(saved)
     send(ops_on_call, send(ops_on_call, follow(ops_on_call, page, "Back to the redrive"), **{"to:none": RETRY}))
-    assert sending.drive() == valkey.xlen(RETRY) == 2
+    assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
 def test_a_misspelled_destination_is_replaced_on_the_way(source, letter, lead):
@@ -110,7 +110,7 @@ def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, let
 
 def test_sent_messages_say_what_they_wait_for(source, lead):
     send(lead, open_dialog(lead, source, origin=TOPIC))
-    sending.drive()
+    background.drive_redrives()
     for url in (
         reverse("source", args=[source.pk]),
         reverse("letters", args=[source.pk], query={"state": "retrying"}),

@@ -14,6 +14,7 @@ from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
 from registry.services.catalog import entries
+from tests import background
 from tests.console.browsing import browse, form, text
 from tests.console.dead_letters.test_team_sources import DEAD, RETRY, TOPIC
 from tests.console.dead_letters.test_team_sources import broker as broker
@@ -52,7 +53,7 @@ def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey,
     dialog = open_dialog(lead, source)
     assert "Only billing reads it" in text(dialog) and f"2 to {RETRY} No one else" in text(dialog)
     send(lead, dialog)
-    sending.drive()
+    background.drive_redrives()
     assert (valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (2, 1)
 
 
@@ -63,7 +64,7 @@ def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey,
     assert b'value="send"' in dialog.content and "can't be redriven yet" not in text(dialog)
     assert not source.destinations.exists()
     assert send(lead, dialog).status_code == send(lead, dialog).status_code == 302
-    assert sending.drive() == valkey.xlen(TOPIC) == 3
+    assert background.drive_redrives() == valkey.xlen(TOPIC) == 3
     assert RedriveJob.objects.get().state == "finished"
     assert redriving.list_states(source) == ["published"] * 3 + ["open"]
     assert [rule.topic for rule in source.destinations.all()] == [TOPIC], "The missing stream isn't accepted."
@@ -91,7 +92,7 @@ def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consume
     destinations.add(source, topic=RETRY, origin=TOPIC, consumer="billing", by=lead)
     valkey.xgroup_create(TOPIC, "connect-mail")
     send(lead, open_dialog(lead, source, origin=TOPIC))
-    assert (sending.drive(), valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (3, 2, 1)
+    assert (background.drive_redrives(), valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (3, 2, 1)
     job = RedriveJob.objects.get()
     assert f"to {RETRY} to {TOPIC}" in text(browse(lead).get(reverse("redrive", args=[job.pk])))
     valkey.xreadgroup("billing", "one", {RETRY: ">"}, noack=True)
@@ -111,7 +112,7 @@ def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, va
     chosen = send(lead, dialog, **{"to:none": RETRY})
     assert "billing gets 2 messages again" in text(chosen) and not RedriveJob.objects.exists()
     assert send(lead, chosen).status_code == 302
-    assert sending.drive() == valkey.xlen(RETRY) == 2
+    assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
 @pytest.mark.slow
@@ -146,9 +147,9 @@ def test_under_the_earlier_rule_one_approval_covers_destination_and_redrive(sour
     dialog = open_dialog(lead, source, origin=TOPIC)
     assert "Ask for approval" in text(dialog) and send(lead, dialog).status_code == 400
     send(lead, open_dialog(lead, source, origin=TOPIC), reason="Rates are back")
-    assert sending.drive() == 0
+    assert background.drive_redrives() == 0
     jobs.approve(RedriveJob.objects.get(), by=zoe)
-    assert sending.drive() == 3
+    assert background.drive_redrives() == 3
     assert source.destinations.get().confirmed_by == zoe
     assert Event.objects.filter(kind="source.destination_confirmed").count() == 1
 
@@ -191,7 +192,7 @@ def test_people_see_six_states(source, valkey, lead):
     actions.park(source, [first.pk], reason="Later", by=lead)
     actions.archive(source, [second.pk], reason="Later", by=lead)
     send(lead, open_dialog(lead, source, letters=third.pk))
-    sending.drive()
+    background.drive_redrives()
     browser, url = browse(lead), reverse("letters", args=[source.pk])
     assert "Open 1 Redriving 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
     assert "Open Redriving Set aside Done Failed again Discarded" in text(browser.get(url))
@@ -221,6 +222,6 @@ def test_bindings_match_as_in_rabbitmq(kind, pattern, key, matches):
 @pytest.mark.slow
 def test_going_back_after_a_retry_only_says_that_nothing_is_open(source, valkey, lead):
     send(lead, open_dialog(lead, source))
-    sending.drive()
+    background.drive_redrives()
     page_text = text(open_dialog(lead, source, group=RedriveJob.objects.get().items.all()[0].letter.group_id))
     assert "None of these messages is open." in page_text and "no destination" not in page_text

@@ -11,7 +11,6 @@ from django.urls import reverse
 from django.utils import timezone
 
 from api.monitoring.gauges import ContentCollector
-from registry import tasks
 from registry.configuration.dead_letters import DeadLetterSources, SourceSettingsEntry
 from registry.configuration.validation import parse_entry
 from registry.dead_letters import actions, destinations, sources
@@ -21,7 +20,7 @@ from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision, Team
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import letters
+from tests import background, letters
 from tests.console.browsing import browse, form, text
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
@@ -92,7 +91,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
 
 
 def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_on_call):
-    tasks.count_depths()
+    background.count_depths()
     letter, client = source.letters.earliest("pk"), browse(ops_on_call)
     actions.park(source, [source.letters.latest("pk").pk], reason="Later", by=ops_on_call)
     urls = [reverse(name, args=[source.pk]) for name in ("source", "redrive-new")]

@@ -11,11 +11,10 @@ from django.utils import timezone
 
 from registry.dead_letters import ledger
 from registry.dead_letters import waiting_sources as services
-from registry.dead_letters.connecting import depths
 from registry.models import DeadLetter, Environment, Integration, Person, Review, Revision, Thread
 from registry.services.authoring import integrations
 from registry.services.review import approvals, reviews, submitting, threads
-from tests import landscape, letters
+from tests import background, landscape, letters
 from tests.console.browsing import browse, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -204,7 +203,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
         if place == "old":
             assert ledger.move(letter, State.ARCHIVED)
     assert list_urgent_sources(ops) == []
-    depths.count_depths()
+    background.count_depths()
     assert list_urgent_sources(ops) == [("older", 2, False), ("own", 2, False), ("old", 1, False)]
     assert list_urgent_sources(cora) == [("own", 2, True), ("older", 2, False), ("old", 1, False)]
     assert "Dead letters of Orders to payments Production 2 open in own oldest 1 day ago" in text(get_home_page(cora))
@@ -216,7 +215,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
 
 def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, ops: Person) -> None:
     letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
-    depths.count_depths()
+    background.count_depths()
     assert "Dead letters of" not in text(get_home_page(ops))
 
 

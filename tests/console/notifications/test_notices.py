@@ -10,7 +10,8 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
-from registry.services.notifications import deliveries, webhooks
+from registry.services.notifications import webhooks
+from tests import background
 from tests.console.browsing import markup
 
 WEBHOOK = {"name": "Chat", "url": "https://hooks.example.com/registry", "kinds": ["review.signed"], "is_active": "on"}
@@ -194,7 +195,7 @@ def test_internal_webhook_address_is_refused_at_delivery(
     with socket.create_server(("127.0.0.1", 0)) as receiver:
         by_ada.post("/webhooks/new/", WEBHOOK | {"url": f"https://127.0.0.1:{receiver.getsockname()[1]}/"})
         sign(review, "author")
-        deliveries.deliver()
+        background.deliver_webhooks()
         receiver.setblocking(False)
         with pytest.raises(BlockingIOError):
             receiver.accept()

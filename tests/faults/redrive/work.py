@@ -23,7 +23,7 @@ from integration_registry import process_once  # noqa: E402
 
 from registry.brokers import BrokerError  # noqa: E402
 from registry.dead_letters.collection import collecting, leases  # noqa: E402
-from registry.dead_letters.redrives import sending  # noqa: E402
+from tests import background  # noqa: E402
 from tests.faults.redrive import world  # noqa: E402
 from tests.faults.redrive.stand import SURPRISE  # noqa: E402
 
@@ -41,7 +41,7 @@ def work(number: int, source: int) -> None:
     leases.LEASE = timedelta(seconds=settings.REDRIVE_LEASE_SECONDS)
     while True:
         try:
-            if not collecting.collect(source, limit=BATCH_SIZE) + sending.drive():
+            if not collecting.collect(source, limit=BATCH_SIZE) + background.drive_redrives():
                 time.sleep(IDLE_S)
         except (OperationalError, InterfaceError, BrokerError):
             connection.close()

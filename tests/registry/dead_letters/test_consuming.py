@@ -16,7 +16,7 @@ from registry.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
-from tests import letters
+from tests import background, letters
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import QuorumWorld
@@ -175,7 +175,7 @@ def test_unexpected_error_delays_the_next_read(queue: DeadLetterSource, monkeypa
         "DataError while reading it. See the worker's log. It is read again in ten minutes, because its "
         "queue may count every attempt."
     )
-    assert collecting.collect_all() == 0
+    assert background.collect_all() == 0
     assert queue.lease_until is not None
     assert queue.lease_until > timezone.now() + timedelta(minutes=9)
     assert collect_after_lease_expiry(queue) == TWINS

@@ -50,7 +50,7 @@ def collect(source, body):
 
 def retry_schemas(letter):
     MessageSchema.objects.filter(text="").update(due_at=timezone.now())
-    schema_fetching.fetch_due()
+    schema_fetching.fetch_due(letter.source.broker_id)
     refreshing.refresh_all()
     letter.refresh_from_db()
 

@@ -15,7 +15,8 @@ from django.utils import timezone
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
 from registry.services import outbox
-from registry.tasks import deliver_outbox, prune_outbox
+from registry.services.background import queues
+from registry.tasks import prune_outbox
 
 LETTER = {"to": "ann@example.com", "subject": "Hello", "text": "Text"}
 
@@ -35,7 +36,7 @@ def test_release_hint_is_published_to_subscribers() -> None:
         listening.subscribe(CHANNEL)
         listening.get_message(timeout=5)
         outbox.put("release.published", {"environment": "staging", "integration": "orders", "number": 7})
-        deliver_outbox()
+        outbox.deliver(outbox.HINTS)
         message = listening.get_message(timeout=5)
     assert message is not None
     assert json.loads(message["data"]) == {"environment": "staging", "integration": "orders", "number": 7}
@@ -49,7 +50,8 @@ def test_failed_delivery_is_retried_with_backoff(settings: Any) -> None:
     waits = []
     for _ in range(3):
         before = timezone.now()
-        outbox.deliver()
+        for destination in outbox.list_due_destinations():
+            outbox.deliver(destination)
         message = OutboxMessage.objects.get(kind="release.published")
         waits.append(round((message.next_attempt_at - before).total_seconds()))
         OutboxMessage.objects.filter(pk=message.pk).update(next_attempt_at=before)
@@ -63,7 +65,7 @@ def test_failed_delivery_is_retried_with_backoff(settings: Any) -> None:
 @pytest.mark.django_db
 def test_backoff_is_capped() -> None:
     now = timezone.now()
-    assert outbox._compute_next_attempt(now, 10_000) == now + timedelta(hours=1)
+    assert outbox._compute_next_attempt(now, 10_000) == now + timedelta(minutes=10)
 
 
 @pytest.mark.django_db
@@ -84,12 +86,12 @@ def test_unreachable_task_broker_does_not_block_a_commit(
     settings: Any, django_capture_on_commit_callbacks: Callable[..., Any]
 ) -> None:
     settings.CELERY_BROKER_URL = "redis+socket:///nowhere.sock"
-    outbox._get_sender_app.cache_clear()
+    queues._get_sender_app.cache_clear()
     try:
         with django_capture_on_commit_callbacks(execute=True):
             outbox.put("mail", LETTER)
     finally:
-        outbox._get_sender_app.cache_clear()
+        queues._get_sender_app.cache_clear()
     assert OutboxMessage.objects.count() == 1
 
 

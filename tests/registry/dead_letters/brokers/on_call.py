@@ -6,10 +6,9 @@ from urllib.parse import urlsplit
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, Person, RedriveJob
 from registry.services.set_up import organisation
+from tests import background
 from tests.console.browsing import browse, form, text
 from tests.letters import count_imbalance
 
@@ -60,9 +59,9 @@ def list_letters(browser, status):
 
 
 def work():
-    collecting.collect_all()
+    background.collect_all()
     RedriveJob.objects.update(next_check_at=None)
-    sending.drive()
+    background.drive_redrives()
     time.sleep(0.7)
 
 

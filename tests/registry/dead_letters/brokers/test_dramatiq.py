@@ -6,8 +6,8 @@ from urllib.parse import urlsplit
 import pytest
 
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource
+from tests import background
 from tests.registry.dead_letters.brokers import servers, worlds
 from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
 from tests.registry.dead_letters.brokers.on_call import founder as founder
@@ -27,7 +27,7 @@ def test_tasks_get_all_their_tries_again_and_are_recognized_if_they_fail(founder
 
     def retry():
         submit(founder, open_dialog(founder, group=billing.pk), "retry", act="send")
-        assert sending.drive() == 2
+        assert background.drive_redrives() == 2
 
     with servers.run_server(command, log, is_ready=lambda: log.exists() and "started" in log.read_text()):
         queues = add_broker(founder, kind="rabbitmq", url=url.replace(f"{login}@", ""), credentials="env:BROKER_TESTS")

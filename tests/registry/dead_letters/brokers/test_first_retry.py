@@ -8,8 +8,9 @@ from django.urls import reverse
 from nats.js.api import ConsumerConfig, StreamConfig
 
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import consumption, sending
+from registry.dead_letters.redrives import consumption
 from registry.models import DeadLetterSource, RedriveJob
+from tests import background
 from tests.console.browsing import text
 from tests.registry.dead_letters.brokers import servers, worlds
 from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
@@ -40,7 +41,7 @@ def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(founder, 
         assert "3 to billing Only the consumer of this queue" in text(dialog) and "1 to shipping" in text(dialog)
         assert "refunds" not in text(dialog), "Its binding doesn't match."
         submit(founder, dialog, "retry", act="send")
-        assert sending.drive() == 4
+        assert background.drive_redrives() == 4
         wait_for(lambda: len(read_work(log)) >= 8)
         assert collecting.collect(source.pk) == 0
     assert read_work(log) == [f"{work} A-{number}" for work in ("billed", "shipped") for number in range(1040, 1044)]
@@ -75,7 +76,7 @@ def test_a_nats_message_that_failed_twice_is_sent_once_within_the_duplicate_wind
     dialog = open_dialog(founder)
     assert "1 is the same stream message as another one" in text(dialog) and "abandoned gets" in text(dialog)
     submit(founder, dialog, "retry", act="send")
-    assert sending.drive() == 1
+    assert background.drive_redrives() == 1
     job = RedriveJob.objects.get()
     assert consumption.record_reading(job) is not None
     received, stream_info = world.query(process)

@@ -12,9 +12,8 @@ import pytest
 from django.urls import reverse
 
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, RedriveJob, Team
-from tests import tools
+from tests import background, tools
 from tests.console.browsing import browse, form, text
 from tests.file_host import file_host as file_host
 from tests.letters import count_imbalance
@@ -88,13 +87,13 @@ class Incident:
             plan.wsgi_request.get_full_path(), form(plan, "retry") | {"act": "send", "reason": "Rates are back"}
         )
         job = RedriveJob.objects.get()
-        sending.drive()
+        background.drive_redrives()
         assert self.approver.post(reverse("redrive", args=[job.pk]), {"act": "approve"}).status_code == 302
         DeadLetterSource.objects.update(returns_within_seconds=1)
 
         def is_finished() -> bool:
             collecting.collect(self.source.pk)
-            sending.drive()
+            background.drive_redrives()
             job.refresh_from_db()
             assert job.state != "paused", job.paused_because
             return job.state == "finished"

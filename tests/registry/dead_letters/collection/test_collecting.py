@@ -20,7 +20,7 @@ from hypothesis import strategies as st
 from registry.brokers import BrokerMessage
 from registry.dead_letters import ledger, sources
 from registry.dead_letters.collection import collecting, leases, message_store, parsing
-from registry.dead_letters.connecting import connections, depths
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import payloads
 from registry.models import (
     DeadLetter,
@@ -35,7 +35,7 @@ from registry.models import (
     Person,
     RedriveAttempt,
 )
-from tests import letters
+from tests import background, letters
 from tests.letters import collect, count_imbalance
 from tests.queries import QueryLimit
 
@@ -113,7 +113,7 @@ def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource
 def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(1_200))
     assert collecting.collect(stream.pk, limit=600) == 1_000
-    assert collecting.collect_all(limit=600) == 200
+    assert background.collect_all(limit=600) == 200
     assert DeadLetterGroup.objects.values_list("letters", flat=True).get() == 1_200
 
 
@@ -233,7 +233,7 @@ def test_unreachable_broker_is_reported_and_blocks_no_other_source(
         letters.get_integration(stream), letters.create_broker(stream.broker.environment), by=ops
     )
     put(client, stream, *build_orders(1))
-    assert collecting.collect_all() == 1
+    assert background.collect_all() == 1
     unreachable.refresh_from_db()
     assert unreachable.trouble.startswith("Redis is not responding")
     assert (unreachable.lease_until, unreachable.looked_at is not None) == (None, True)
@@ -372,7 +372,7 @@ def test_depths_are_counted_once_a_minute_without_collecting(
 ) -> None:
     letters.create_source(letters.get_integration(stream), letters.create_broker(stream.broker.environment))
     put(client, stream, *build_orders(3))
-    assert [depths.count_depths() for _ in range(2)] == [1, 1]
+    assert [background.count_depths() for _ in range(2)] == [1, 1]
     stream.refresh_from_db()
     assert (stream.depth, stream.harvested) == (3, 0)
     assert stream.oldest_at is not None

@@ -7,10 +7,10 @@ from django.conf import settings
 from django.test import Client
 from redis import Redis
 
-from registry.dead_letters.connecting import connections, consumer_lag
+from registry.dead_letters.connecting import connections
 from registry.models import ConsumerLag, Integration, Person
 from registry.services.monitoring import current
-from tests import letters
+from tests import background, letters
 from tests.landscape import Catalog
 
 TOPIC = "orders.events"
@@ -36,7 +36,7 @@ def stream() -> Any:
 
 
 def measure_lags() -> dict[str, int | None]:
-    consumer_lag.count_lags()
+    background.count_lags()
     return dict(ConsumerLag.objects.values_list("consumer_group", "messages"))
 
 

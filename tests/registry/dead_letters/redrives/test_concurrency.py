@@ -21,7 +21,7 @@ from registry.dead_letters.redrives.settling import SendResult
 from registry.models import DeadLetter, DeadLetterSource, Event, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.services.audit import events
 from registry.support.errors import DomainError
-from tests import database
+from tests import background, database
 from tests import letters as factories
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
@@ -74,7 +74,7 @@ def test_two_workers_send_each_letter_once_and_each_key_in_order(
 ) -> None:
     letters = [factories.create_letter(source, key=b"key-%d" % (number % 4)) for number in range(40)]
     job = fast_forward(start_redrive())
-    together(make_worker(job), make_worker(job), sending.drive)
+    together(make_worker(job), make_worker(job), background.drive_redrives)
     job.refresh_from_db()
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters), (job.state, job.paused_because)
     keys_by_id = {letter.wire_id: letter.ordering_key for letter in letters}

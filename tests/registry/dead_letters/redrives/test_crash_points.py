@@ -16,6 +16,7 @@ from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
 from registry.dead_letters.redrives.settling import SendResult
 from registry.models import DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
+from tests import background
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
@@ -282,7 +283,7 @@ def test_unreachable_broker_uses_no_attempt(
     assert (job.state, job.setbacks, list_attempt_states(job)) == ("canary", 2, [])
     assert job.trouble.startswith("Redis is not responding")
     assert job.next_send_at is not None
-    assert sending.drive() == 0, "it waits a little"
+    assert background.drive_redrives() == 0, "it waits a little"
     type(source.broker).objects.update(url=original_url)
     assert drive(job).state == "finished"
 
@@ -309,7 +310,7 @@ def test_restore_pauses_all_redrives(
     for redrive in (job, waiting):
         redrive.refresh_from_db()
         assert (redrive.state, redrive.paused_because) == ("paused", "The database was restored from a backup.")
-    assert sending.drive() == 0
+    assert background.drive_redrives() == 0
     assert len(stream.read_ids()) == 1
     jobs.resume(waiting, by=ops_on_call)
     drive(waiting)

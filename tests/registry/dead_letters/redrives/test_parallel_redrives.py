@@ -14,7 +14,7 @@ from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Broker, DeadLetter, DeadLetterSource, Integration, Person, RedriveJob
 from registry.services.live import overrides
-from tests import landscape
+from tests import background, landscape
 from tests import letters as factories
 from tests.letters import set_second_person_limit
 from tests.registry.dead_letters.redrives import redriving
@@ -33,7 +33,7 @@ def test_unexpected_error_in_a_redrive_blocks_no_other(
     RedriveJob.objects.filter(pk=broken.pk).update(selector=["secret"])
     RedriveJob.objects.filter(pk=sound.pk).update(next_send_at=timezone.now())
     with caplog.at_level(logging.ERROR, logger="registry"):
-        assert sending.drive() == 1
+        assert background.drive_redrives() == 1
     assert stream.read_ids() == [letter.wire_id]
     broken.refresh_from_db()
     assert (broken.state, broken.setbacks, broken.lease_until) == ("selecting", 1, None)
@@ -65,7 +65,7 @@ def test_broken_broker_client_blocks_no_other_redrive(
         return real_open(broker, *args)
 
     monkeypatch.setattr(connections, "open", open_or_fail)
-    assert sending.drive() == 1
+    assert background.drive_redrives() == 1
     assert stream.read_ids() == [letter.wire_id]
     broken.refresh_from_db()
     assert (broken.state, broken.setbacks) == ("canary", 1)

@@ -7,10 +7,10 @@ import pytest
 from django.db import connection
 
 from registry.dead_letters import restore_detection
-from registry.dead_letters.redrives import jobs, sending
+from registry.dead_letters.redrives import jobs
 from registry.models import DatabaseMark, DeadLetterSource, Event, Person, RedriveJob
 from server.launching.embedded import build_server_environment, find_postgres_bin
-from tests import database
+from tests import background, database
 from tests import letters as factories
 from tests.database import owner_url
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive, list_states
@@ -56,11 +56,11 @@ def test_restored_database_pauses_redrives_until_resumed(
     restore_detection.pause_if_restored()
     job = start_redrive()
     copied()
-    assert sending.drive() == 0
+    assert background.drive_redrives() == 0
     job = RedriveJob.objects.get(pk=job.pk)
     assert (job.state, job.paused_because) == ("paused", restore_detection.RESTORED_REASON)
     assert Event.objects.filter(kind="redrive.paused", actor=None).count() == 1
-    assert (stream.read_ids(), sending.drive()) == ([], 0)
+    assert (stream.read_ids(), background.drive_redrives()) == ([], 0)
     jobs.resume(job, by=ops_on_call)
     assert drive(job).state == "finished"
     assert {"open", "queued", "uncertain"}.isdisjoint(list_states(source))

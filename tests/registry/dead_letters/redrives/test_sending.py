@@ -24,7 +24,7 @@ from registry.models import (
     RedriveJob,
 )
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import background, landscape
 from tests import letters as factories
 from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives.redriving import (
@@ -194,7 +194,7 @@ def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, 
     letter = factories.create_letter(source)
     other, job = start_redrive(factories.create_letter(source)), start_redrive(letter)
     RedriveJob.objects.filter(pk=job.pk).update(selector={"q": "ev"})
-    assert sending.drive() == 1
+    assert background.drive_redrives() == 1
     job.refresh_from_db()
     other.refresh_from_db()
     reason = "Its messages can't be collected. q: is shorter than 3 characters. Enter more characters."
@@ -417,9 +417,9 @@ def test_single_drive_call_advances_every_redrive(
     letters_ = [factories.create_letter(source) for _ in range(2)]
     for letter in letters_:
         start_redrive(letter)
-    assert sending.drive() == 2
+    assert background.drive_redrives() == 2
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters_)
-    assert sending.drive() == 0
+    assert background.drive_redrives() == 0
 
 
 @pytest.mark.slow

@@ -21,7 +21,7 @@ from registry.models import (
     RedriveJob,
 )
 from registry.support.errors import Conflict, NotAllowed
-from tests import letters
+from tests import background, letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.slow
 def run_cycles(job: RedriveJob, count: int = 3) -> RedriveJob:
     for _ in range(count):
         RedriveJob.objects.update(next_send_at=None, next_check_at=None, rate_per_minute=60_000)
-        sending.drive()
+        background.drive_redrives()
     job.refresh_from_db()
     return job
 

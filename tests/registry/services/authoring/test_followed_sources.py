@@ -4,7 +4,6 @@ import pytest
 from django.db import IntegrityError
 from django.utils import timezone
 
-from registry import tasks
 from registry.models import Description, Event, FollowedSource, Integration, Notice, Revision
 from registry.services.authoring import descriptions, followed_sources, readiness
 from registry.services.authoring.description_updates import Selection
@@ -22,7 +21,8 @@ def follow(host, by, path="api/openapi.yaml", **options):
 def publish_and_read(host, files):
     host.publish(files)
     FollowedSource.objects.update(due_at=timezone.now())
-    tasks.read_followed_sources()
+    for due_host in followed_sources.list_due_hosts():
+        followed_sources.read_due(due_host)
     return FollowedSource.objects.get()
 
 

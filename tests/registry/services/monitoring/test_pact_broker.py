@@ -12,7 +12,7 @@ from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
 from registry.services.live import pact_status, release_checks
 from registry.services.monitoring import pact_broker, scenario_results
-from tests import landscape
+from tests import background, landscape
 from tests.console.browsing import browse, text
 
 TITLE = "Pact of order-service with payment-service"
@@ -52,14 +52,14 @@ def get_outcome(integration: Integration) -> str | None:
 def test_only_changes_are_stored(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     for success, changed, stored in ((None, 0, None), (True, 1, "passed"), (True, 0, "passed"), (False, 1, "failed")):
         stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
-        assert pact_broker.read_all() == changed
+        assert background.read_pact_brokers() == changed
         assert get_outcome(approved) == stored
 
 
 def test_a_newer_pact_that_is_not_verified_has_not_passed(approved, catalog, monkeypatch):
     for success, state in ((True, "passed"), (None, "not_checked"), (False, "failed"), (None, "failed")):
         stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
-        pact_broker.read_all()
+        background.read_pact_brokers()
         checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])
         [check] = [check for check in checks if check.name == "tests"]
         assert check.state == state
@@ -68,7 +68,7 @@ def test_a_newer_pact_that_is_not_verified_has_not_passed(approved, catalog, mon
 
 def test_the_main_branches_of_both_sides_are_compared(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     requests = stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=True)]}))
-    pact_broker.read_all()
+    background.read_pact_brokers()
     assert [unquote(request) for request in requests] == [
         "GET https://pact.example.com/matrix?q[][pacticipant]=order-service&q[][latest]=true&q[][mainBranch]=true"
         "&q[][pacticipant]=payment-service&q[][latest]=true&q[][mainBranch]=true&latestby=cvp&limit=1"
@@ -91,7 +91,7 @@ def test_the_latest_versions_only_count_if_they_have_no_branch(
         return outgoing_http.Response(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())
 
     monkeypatch.setattr(outgoing_http, "send", send)
-    pact_broker.read_all()
+    background.read_pact_brokers()
     assert (get_outcome(approved), pact_status.find_problem(approved)) == (expected, problem)
 
 
@@ -113,7 +113,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
         return outgoing_http.Response(status, json.dumps({"matrix": [build_matrix_row(success=True)]}).encode())
 
     def read_page() -> str:
-        pact_broker.read_all()
+        background.read_pact_brokers()
         return text(browse(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"}))
 
     monkeypatch.setattr(outgoing_http, "send", send)
@@ -132,7 +132,7 @@ def test_other_answers_change_nothing(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, status: int, body: str
 ) -> None:
     stub_broker(monkeypatch, status, body)
-    assert pact_broker.read_all() == 0
+    assert background.read_pact_brokers() == 0
     with pytest.raises(pact_broker.PactBrokerError):
         pact_broker.read(approved)
 
@@ -140,5 +140,5 @@ def test_other_answers_change_nothing(
 @pytest.mark.parametrize("design_document", [landscape.build_document()], ids=["no broker"])
 def test_records_without_a_broker_are_not_read(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     requests = stub_broker(monkeypatch, 200, '{"matrix": []}')
-    assert pact_broker.read_all() == 0
+    assert background.read_pact_brokers() == 0
     assert requests == []

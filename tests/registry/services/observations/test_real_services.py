@@ -188,7 +188,8 @@ class TestKafka:
                 url=f"kafka://{address}",
                 by=ada,
             )
-            topic_settings.read_due()
+            for broker_id in connections.list_broker_ids():
+                topic_settings.read_due(broker_id)
             assert topic.dead_letter not in admin.list_topics(timeout=30).topics, "asking creates nothing"
             del admin
         comparing.compare()

@@ -317,7 +317,7 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     assert list_entries("silent", "title") == []
     assert "0 % of the last seven days are read" in text(browse(ann).get("/problems/"))
     while TelemetryServer.objects.get().past:
-        past.read_due()
+        past.read_due(*past.list_due_servers())
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
     assert ledger.usual_per_minute == 100 and ledger.calls == pytest.approx(100 * ledger.active_seconds / 60, rel=0.01)
     assert 6 < ledger.active_seconds / 86_400 < 7.3
