@@ -11,9 +11,11 @@ from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, generate_l
 from api.bearer import parse_token
 from api.monitoring.breakers import BreakerCollector
 from api.monitoring.gauges import ContentCollector
+from api.monitoring.own_state import BackupCollector, ProcessCollector
 from api.monitoring.request_metrics import render_request_metrics
 from api.monitoring.traffic import TrafficCollector
 from api.problems import problem_response, read_only
+from registry.services.operations import server_probes
 from registry.support import origin
 
 PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
@@ -23,6 +25,7 @@ CONTENTS = CollectorRegistry(auto_describe=False)
 CONTENTS.register(ContentCollector())
 CONTENTS.register(TrafficCollector())
 CONTENTS.register(BreakerCollector())
+CONTENTS.register(BackupCollector())
 
 
 @read_only
@@ -31,13 +34,22 @@ def metrics(request: HttpRequest) -> HttpResponse:
     if not _may_see(request):
         fix = "Scrape from this machine, send `Authorization: Bearer <METRICS_TOKEN>`, or set METRICS_OPEN=1."
         return problem_response(request, "not-allowed", "You are not allowed to read the metrics.", fix=fix)
-    text = render_request_metrics()
-    try:
-        text += generate_latest(CONTENTS)
-    except DatabaseError:
-        # Request metrics are especially useful while the database is unavailable, so return them anyway.
-        text += b"# Metrics about the contents of the registry are missing, because the database does not answer\n"
+    # Metrics are most needed while the database is down, so the others don't wait for it.
+    content_text = _render_contents()
+    processes = CollectorRegistry(auto_describe=False)
+    processes.register(ProcessCollector(is_database_up=bool(content_text)))
+    text = render_request_metrics() + generate_latest(processes) + content_text
     return HttpResponse(text, content_type=CONTENT_TYPE_LATEST, headers={"Cache-Control": "no-store"})
+
+
+def _render_contents() -> bytes:
+    """Return nothing if the database doesn't answer."""
+    if server_probes.find_database_error():
+        return b""
+    try:
+        return generate_latest(CONTENTS)
+    except DatabaseError:
+        return b""
 
 
 def _may_see(request: HttpRequest) -> bool:

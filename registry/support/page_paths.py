@@ -11,6 +11,7 @@ PATHS = {
     "letter": "/dead-letters/letters/{}/",
     "live": "/integrations/{}/live/",
     "monitoring": "/integrations/{}/monitoring/",
+    "person": "/people/{}/",
     "redrive": "/dead-letters/redrives/{}/",
     "retire": "/integrations/{}/retire/",
     "review": "/integrations/{}/review/",

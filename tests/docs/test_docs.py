@@ -75,8 +75,8 @@ def test_every_metric_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/reference/metrics.md").read_text(encoding="utf-8")
     metric_names = {
         name
-        for source in ("api/monitoring/gauges.py", "api/monitoring/request_metrics.py", "server/front/front_metrics.py")
-        for name in re.findall(r'"(registry_[a-z_]+)"', (PROJECT / source).read_text(encoding="utf-8"))
+        for source in (*PROJECT.glob("api/monitoring/*.py"), PROJECT / "server/front/front_metrics.py")
+        for name in re.findall(r'"(registry_[a-z_]+)"', source.read_text(encoding="utf-8"))
     }
     assert {name for name in metric_names if name not in reference} == set()
 

@@ -24,6 +24,10 @@ ALERT_CASES: dict[str, tuple[str, int, int, int]] = {
     "RegistryWorkerIsAway": ("registry_worker_silent_seconds", 60, 61, 1),
     "RegistryOutboxWaits": ("registry_outbox_oldest_seconds", 120, 121, 1),
     "RegistryOutboxFails": ("registry_outbox_failing", 0, 1, 5),
+    "RegistryWebhookWaits": ('registry_deliveries_oldest_seconds{channel="webhook"}', 3_600, 3_601, 5),
+    "RegistryDeliveryWasGivenUp": ('registry_deliveries_given_up{channel="mail"}', 0, 1, 5),
+    "RegistryDatabaseIsDown": ("registry_database_up", 1, 0, 1),
+    "RegistryBackupIsOverdue": ("registry_backup_overdue_seconds", 7_200, 7_201, 30),
     "RegistryTokenExpires": ("registry_token_expiry_seconds", 604_800, 604_799, 5),
     "RegistrySettingsAreOld": ("registry_front_snapshot_age_seconds", 60, 61, 1),
     "RegistryLedgerDoesNotAddUp": ("registry_ledger_imbalance", 0, -1, 2),
@@ -80,7 +84,8 @@ def build_rule_tests(rule: dict[str, Any], series: str, good: int, bad: int, min
     return [build_test(good, [("20m", [])]), build_test(bad, [(just_before, []), (f"{minutes}m", [fires])])]
 
 
-def test_alerts_use_only_exported_metrics(approved: Integration, client: Client) -> None:
+def test_alerts_use_only_exported_metrics(approved, client, settings):
+    settings.BACKUP_EVERY_HOURS = 24
     used = {name for rule in ALERT_RULES for name in re.findall(r"registry_\w+", rule["expr"])}
     exposition = client.get("/metrics").content.decode()
     helped = {line.split()[2] for line in exposition.splitlines() if line.startswith("# HELP")}

@@ -20,7 +20,27 @@ groups:
         expr: registry_outbox_failing > 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "Messages failed ten times or more. Their last error is in the table of the outbox."}
+        annotations: {summary: "Messages failed ten times or more. Problems shows the last error."}
+      - alert: RegistryWebhookWaits
+        expr: registry_deliveries_oldest_seconds{channel="webhook"} > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A webhook has not accepted an event for an hour. Problems names it."}
+      - alert: RegistryDeliveryWasGivenUp
+        expr: registry_deliveries_given_up > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "An e-mail or a webhook event was refused or given up. Problems says which."}
+      - alert: RegistryDatabaseIsDown
+        expr: registry_database_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "PostgreSQL does not answer. Pages and the API fail; services keep their settings."}
+      - alert: RegistryBackupIsOverdue
+        expr: registry_backup_overdue_seconds > 7200
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "No backup was written in the time that BACKUP_EVERY_HOURS states."}
       - alert: RegistryTokenExpires
         expr: registry_token_expiry_seconds < 7 * 86400
         for: 5m

@@ -4,10 +4,21 @@ from typing import Any
 
 import psycopg
 import pytest
+from django.core.cache import cache
 from django.db import connection
 from django.test import Client
 
+from registry.services.background import heartbeats
+from registry.services.operations import server_probes
+from tests import background
 from tests.queries import QueryLimit
+
+ALL_OK = dict.fromkeys(("postgresql", "migrations", "pool", "valkey", "worker", "beat"), "ok")
+
+
+@pytest.fixture(autouse=True)
+def running_processes(empty_cache):
+    background.record_heartbeats()
 
 
 def test_liveness_makes_no_queries(db: None, client: Client) -> None:
@@ -17,7 +28,7 @@ def test_liveness_makes_no_queries(db: None, client: Client) -> None:
 
 def test_ready_when_all_checks_pass(db: None, client: Client) -> None:
     response = client.get("/healthz/ready")
-    assert response.json() == {"status": "ready", "checks": {"postgresql": "ok", "migrations": "ok", "valkey": "ok"}}
+    assert response.json() == {"status": "ready", "checks": ALL_OK}
     assert response["Cache-Control"] == "no-store"
 
 
@@ -25,8 +36,15 @@ def test_readiness_is_degraded_but_200_without_valkey(db: None, client: Client, 
     settings.REDIS_URL = "redis://127.0.0.1:1/0"
     response = client.get("/healthz/ready")
     assert response.status_code == 200
-    checks = {"postgresql": "ok", "migrations": "ok", "valkey": "down (ConnectionError)"}
+    checks = ALL_OK | {"valkey": "down (ConnectionError)", "worker": "unknown", "beat": "unknown"}
     assert response.json() == {"status": "degraded", "checks": checks}
+
+
+def test_readiness_is_degraded_but_200_without_beat(db: None, client: Client) -> None:
+    cache.set(heartbeats.BEAT, 0)
+    response = client.get("/healthz/ready")
+    assert response.status_code == 200
+    assert response.json() == {"status": "degraded", "checks": ALL_OK | {"beat": "silent"}}
 
 
 def test_readiness_uses_the_application_connection_options(
@@ -57,10 +75,8 @@ def test_not_ready_without_postgresql(db: None, client: Client, monkeypatch: pyt
 
 
 def test_not_ready_while_a_migration_is_pending(db: None, client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    from api.monitoring import health
-
-    migrations = health.list_known_migrations() | {("registry", "9999_tomorrow")}
-    monkeypatch.setattr(health, "list_known_migrations", lambda: migrations)
+    migrations = server_probes.list_known_migrations() | {("registry", "9999_tomorrow")}
+    monkeypatch.setattr(server_probes, "list_known_migrations", lambda: migrations)
     response = client.get("/healthz/ready")
     assert response.status_code == 503
     assert response.json()["checks"]["migrations"] == "1 to apply"

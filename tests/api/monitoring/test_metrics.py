@@ -19,7 +19,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from registry import tasks
 from registry.dead_letters import ledger
 from registry.models import DeadLetterSource, Environment, Integration, LedgerReading, Person, Review
-from registry.services.monitoring import heartbeat
+from registry.services.background import heartbeats
 from tests import letters
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client
@@ -179,7 +179,7 @@ def test_request_metrics_are_served_while_the_database_is_down(
         patch.setattr(connection, "cursor", refuse)
         text = client.get("/metrics").content.decode()
     assert "registry_http_requests_total" in text
-    assert re.search("^# .*the database does not answer$", text, re.M)
+    assert "registry_database_up 0.0" in text.splitlines()
 
 
 @pytest.mark.slow
@@ -195,7 +195,7 @@ def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_metrics_report_worker_silence(db: None, client: Client) -> None:
-    cache.set(heartbeat.KEY, time.time() - 90, None)
+    cache.set(heartbeats.TASKS, time.time() - 90, None)
     assert 90 <= scrape_metrics(client)["registry_worker_silent_seconds{}"] < 120
     tasks.keep_time()
     assert scrape_metrics(client)["registry_worker_silent_seconds{}"] < 30
