@@ -93,6 +93,7 @@ OTHER_PAGES = (
     Page("Sign adopted designs", "sign-adopted", words="observed many signatures"),
     Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
     Page("Redrives", "redrives", words="replay retry retries dead letters messages"),
+    Page("Self-check", "self-check", words="health worker beat backup", is_open_to=permissions.may_manage_catalog),
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),
     Page("Tags", "organisation", "#tags", words="labels"),
     Page("Teams", "teams"),

@@ -58,6 +58,7 @@ from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
 from console.observations import calls as observed_calls
 from console.observations import telemetry
+from console.problems import own_state
 from console.problems import page as problems
 from console.requests import View
 from console.review import (
@@ -370,6 +371,7 @@ urlpatterns = [
     protected_path("verify/<str:digest>/", verification.verify, "verify"),
     protected_path("integrations/<plain:slug>/evidence/", verification.evidence, "evidence"),
     protected_path("problems/", problems.problems, "problems"),
+    protected_path("problems/self-check/", own_state.show_self_check, "self-check"),
     moved_path("findings/", "problems?source=findings", "findings"),
     protected_path("rules/", rules.rules, "rules"),
     protected_path("rules/<str:code>/", rules.rule, "rule"),

@@ -21,6 +21,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Review, Team, paginate
 from registry.services.accounts import people
+from registry.services.operations import delivery_problems
 
 MAX_REVIEWS = 20
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
@@ -82,11 +83,11 @@ def person(request: PageRequest, key: int) -> HttpResponse:
 
     form_class = people_forms.InvitedPersonForm if is_invited else people_forms.AccessForm
     form = functools.partial(form_class, initial=people_forms.build_initial(user))
-    return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: _describe_duties(user))
+    return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: _describe_warnings(user))
 
 
-def _describe_duties(user: Person) -> dict[str, Any]:
-    """Return what depends on this person, which their page lists before they are deactivated."""
+def _describe_warnings(user: Person) -> dict[str, Any]:
+    """Return what their page warns of: an e-mail that was refused, and what depends on them."""
     others = Person.objects.filter(is_active=True).exclude(pk=user.pk)
     other_leads = Membership.objects.filter(team=OuterRef("team"), is_lead=True, person__in=others)
     led = user.memberships.filter(is_lead=True).annotate(has_other_lead=Exists(other_leads)).select_related("team")
@@ -96,6 +97,7 @@ def _describe_duties(user: Person) -> dict[str, Any]:
         "last_in": user.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
         "reviews": Review.objects.waiting_for(user).values("integration__name", "integration__slug")[:MAX_REVIEWS],
         "most": MAX_REVIEWS,
+        "refused_mail": delivery_problems.find_refused_mail(user),
     }
 
 

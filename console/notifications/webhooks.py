@@ -18,6 +18,7 @@ from registry.access import permissions
 from registry.models import Delivery, Webhook, paginate
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks as keeping
+from registry.services.operations import delivery_problems
 from registry.support.errors import Invalid
 
 
@@ -78,6 +79,7 @@ def _render_page(request: PageRequest, hook: Webhook, extra_context: dict[str, s
         "webhook": hook,
         "kinds": [KINDS[kind] for kind in hook.kinds if kind in KINDS],
         "page": paginate(deliveries, order="-id", cursor=request.GET.get("cursor", "").replace("\x00", "")),
+        "last_error": delivery_problems.find_webhook_error(hook),
         **extra_context,
     }
     return render(request, "console/notifications/webhooks/webhook.html", context)

@@ -15,7 +15,7 @@ from console.current_user import get_user
 from console.forms.numbers import parse_number
 from console.inbox.action_rows import ActionRow
 from console.lists.listings import clean_param, read_cursor
-from console.problems import coverage, outage_cards, rows
+from console.problems import coverage, outage_cards, own_state, rows
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
@@ -73,6 +73,9 @@ class Sources:
     @cached_property
     def all_outages(self) -> list[outages.Outage]:
         return outages.group_by_provider(self.callers)
+
+    def read_own_state(self) -> Results:
+        return self._cut(own_state.describe_problems() if permissions.may_manage_catalog(self.by) else ())
 
     def read_outages(self) -> Results:
         """Outages that last are cards, not rows."""
@@ -159,6 +162,7 @@ class Sources:
 
 SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
     "outages": ("Failing or unknown calls", Sources.read_outages),
+    "registry": ("The registry itself", Sources.read_own_state),
     "alerts": ("Alerts", Sources.read_alerts),
     "dead-letters": ("Dead letters", Sources.read_dead_letters),
     "overrides": ("Overrides", Sources.read_overrides),
@@ -182,6 +186,8 @@ def select_alerts() -> Any:
 @require_safe
 def problems(request: PageRequest) -> HttpResponse:
     source = request.GET.get("source", "")
+    if source == "registry":
+        return redirect("self-check")
     lists = SOURCES | SIDE_LISTS
     context = _build_source_context(request, source) if source in lists else _build_overall_context(request)
     if request.htmx.target == "board":

@@ -219,6 +219,7 @@ PAGES = {
 ADMINISTRATORS_PAGES = {
     "account": "/account/",
     "people": "/people/",
+    "self-check": "/problems/self-check/",
     "approval-rule": "/approval-rules/{rule}/",
     "approval-rule-new": "/approval-rules/new/",
     "connections": "/connections/",

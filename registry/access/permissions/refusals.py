@@ -92,6 +92,9 @@ require_catalog_editor = _require(
 require_webhook_editor = _require(
     rights.may_manage_catalog, "Only administrators can change webhooks.", ASK_ADMINISTRATOR
 )
+require_self_check_reader = _require(
+    rights.may_manage_catalog, "Only administrators can see the self-check.", ASK_ADMINISTRATOR
+)
 require_overrider = _require(rights.may_override, "Only people on call can override live settings.", ASK_ON_CALL)
 require_log_reader = _require(
     rights.may_read_audit_log, "External users can't read the audit log.", "See the history of an integration instead."

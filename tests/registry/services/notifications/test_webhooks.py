@@ -17,11 +17,13 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
-from registry.services.audit import chat_messages, webhook_queue
+from registry.services.audit import chat_messages, events, webhook_queue
+from registry.services.background import back_off
 from registry.services.notifications import deliveries, webhooks
+from registry.services.operations import delivery_problems
 from registry.services.review import reviews
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import states
+from tests import background, states
 
 
 class Receiver:
@@ -62,7 +64,7 @@ def restored_fixtures(db: None) -> states.Fixtures:
 
 
 @pytest.fixture
-def receiver(settings: Any) -> Iterator[Receiver]:
+def receiver(settings: Any, empty_cache: None) -> Iterator[Receiver]:
     settings.WEBHOOK_NETWORKS = [ipaddress.ip_network("127.0.0.0/8")]
     server = Receiver()
     yield server
@@ -86,7 +88,7 @@ def test_event_is_delivered_as_a_signed_cloud_event(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, sign: Callable[..., None]
 ) -> None:
     sign(review, "consumer_lead")
-    assert deliveries.deliver() == 2
+    assert background.deliver_webhooks() == 2
     assert [json.loads(body)["type"] for _, body in receiver.got] == [
         "registry.revision.submitted",
         "registry.review.signed",
@@ -130,14 +132,14 @@ def test_failed_delivery_is_retried_and_attempts_are_recorded(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review
 ) -> None:
     receiver.status = 503
-    assert deliveries.deliver() == 0
+    assert background.deliver_webhooks() == 0
     delivery = Delivery.objects.get()
     assert (delivery.state, delivery.attempts) == ("waiting", 1)
     assert delivery.next_attempt_at > timezone.now() + timedelta(seconds=5)
-    assert deliveries.deliver() == 0
+    assert background.deliver_webhooks() == 0
     receiver.status = 200
     make_due(delivery)
-    assert deliveries.deliver() == 1
+    assert background.deliver_webhooks() == 1
     delivery.refresh_from_db()
     assert (delivery.state, delivery.attempts) == ("delivered", 2)
     assert list(DeliveryAttempt.objects.values_list("status", "error")) == [(503, "Answered 503. busy"), (200, "")]
@@ -151,7 +153,7 @@ def test_delivery_is_given_up_and_can_be_resent_manually(
     receiver.status = 500
     delivery = Delivery.objects.get()
     Delivery.objects.filter(pk=delivery.pk).update(attempts=deliveries.MAX_ATTEMPTS - 1)
-    assert deliveries.deliver() == 0
+    assert background.deliver_webhooks() == 0
     delivery.refresh_from_db()
     assert delivery.state == "given_up"
     receiver.status = 200
@@ -160,7 +162,7 @@ def test_delivery_is_given_up_and_can_be_resent_manually(
     webhooks.redeliver(delivery, by=ada)
     with pytest.raises(Conflict):
         webhooks.redeliver(delivery, by=ada)
-    assert deliveries.deliver() == 1
+    assert background.deliver_webhooks() == 1
     assert Event.objects.filter(kind="webhook.redelivered").count() == 1
 
 
@@ -169,10 +171,10 @@ def test_an_address_that_fails_does_not_hold_up_the_others(
     hook: tuple[Webhook, str], receiver: Receiver, ada: Person, review: Review, ann: Person, settings: Any
 ) -> None:
     other, _ = webhooks.save(name="Gone", url="http://127.0.0.1:9/", kinds=["review.withdrawn"], by=ada)
-    deliveries.deliver()
+    background.deliver_webhooks()
     baker.make(Delivery, webhook=other, kind="review.withdrawn", next_attempt_at=timezone.now(), _quantity=3)
     reviews.withdraw(review, by=ann, reason="x")
-    assert deliveries.deliver() == 1
+    assert background.deliver_webhooks() == 1
     assert DeliveryAttempt.objects.filter(delivery__webhook=other).count() == 1
     assert len(receiver.got) == 2
 
@@ -182,7 +184,7 @@ def test_internal_address_is_never_contacted(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, settings: Any
 ) -> None:
     settings.WEBHOOK_NETWORKS = []
-    assert deliveries.deliver() == 0
+    assert background.deliver_webhooks() == 0
     assert (
         DeliveryAttempt.objects.get().error == "Not connected: 127.0.0.1 is at 127.0.0.1, which is not a public address"
     )
@@ -217,7 +219,7 @@ def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], rev
     old = timezone.now() - timedelta(days=31)
     Delivery.objects.update(created_at=old)
     assert deliveries.prune() == 0
-    deliveries.deliver()
+    background.deliver_webhooks()
     assert deliveries.prune() == 1
 
 
@@ -226,7 +228,7 @@ def test_status_410_deactivates_the_webhook(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person
 ) -> None:
     receiver.status = 410
-    assert deliveries.deliver() == 0
+    assert background.deliver_webhooks() == 0
     webhook = Webhook.objects.get()
     assert (webhook.is_active, Delivery.objects.get().state) == (False, "given_up")
     assert Event.objects.get(kind="webhook.changed").details["after"] == {"is_active": False}
@@ -243,7 +245,7 @@ def test_retry_after_delays_the_next_attempt(
 ) -> None:
     receiver.status, receiver.retry_after = 429, retry_after
     before = timezone.now()
-    deliveries.deliver()
+    background.deliver_webhooks()
     after = timezone.now()
     next_at = Delivery.objects.get().next_attempt_at
     assert before + timedelta(seconds=minimum) <= next_at <= after + timedelta(seconds=maximum)
@@ -256,7 +258,7 @@ def test_both_secrets_sign_during_rotation(
     webhook, old = hook
     _, new = webhooks.replace_secret(webhook, by=ada)
     assert new != old
-    deliveries.deliver()
+    background.deliver_webhooks()
     headers, body = receiver.got[-1]
     at = datetime.fromtimestamp(int(headers["webhook-timestamp"]), UTC)
     expected = [deliveries.build_signed_headers(secret, headers["webhook-id"], body, at) for secret in (new, old)]
@@ -264,7 +266,7 @@ def test_both_secrets_sign_during_rotation(
 
     Webhook.objects.update(replaced_until=timezone.now())
     webhooks.redeliver(Delivery.objects.get(), by=ada)
-    deliveries.deliver()
+    background.deliver_webhooks()
     assert len(receiver.got[-1][0]["webhook-signature"].split()) == 1
     assert not {old, new} & set("".join(Event.objects.values_list("data", flat=True)).split('"'))
     with pytest.raises(NotAllowed):
@@ -281,7 +283,7 @@ def chats(receiver, ada, catalog, settings):
 
 @pytest.mark.slow
 def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
-    assert (deliveries.deliver(), receiver.path) == (2, "/hook?sig=s3cret")
+    assert (background.deliver_webhooks(), receiver.path) == (2, "/hook?sig=s3cret")
     slack, teams = (json.loads(body) for _, body in receiver.got)
     url = "https://registry.example.com/integrations/orders-to-payments/review/"
     *_, note, link = slack["blocks"][0]["elements"][0]["elements"]
@@ -308,3 +310,62 @@ def test_every_event_has_a_chat_message_in_which_names_stay_text():
         assert "/integrations/a/" in message.url
     redrive = Event(kind="redrive.paused", subject="integration/a/production/source/1/redrive/7", data="{}")
     assert chat_messages.build_message(redrive, integration).url.endswith("/dead-letters/redrives/7/")
+
+
+@pytest.mark.parametrize(
+    ("status", "states"),
+    [
+        *((status, [("given_up", 1), ("given_up", 1)]) for status in (301, 400, 401, 404, 413)),
+        *((status, [("waiting", 1), ("waiting", 0)]) for status in (408, 429, 500, 503)),
+    ],
+)
+def test_a_permanent_refusal_is_final_and_only_an_outage_pauses_the_webhook(hook, receiver, review, status, states):
+    events.record("review.withdrawn", by=None, subject="second", data={})
+    receiver.status = status
+    with back_off.enforce():
+        assert [background.deliver_webhooks(), background.deliver_webhooks()] == [0, 0]
+    assert list(Delivery.objects.order_by("id").values_list("state", "attempts")) == states
+
+
+def test_an_unexpected_error_is_a_recorded_attempt(hook, receiver, review):
+    Webhook.objects.update(sealed_secret=webhooks._encrypt("not Base64 é"))
+    assert background.deliver_webhooks() == 0
+    assert DeliveryAttempt.objects.get().error == "ValueError while sending. See the worker's log."
+    assert Delivery.objects.get().next_attempt_at > timezone.now()
+
+
+def test_sending_again_ends_the_pause(hook, receiver, review, ada, django_capture_on_commit_callbacks):
+    receiver.status = 503
+    with back_off.enforce():
+        background.deliver_webhooks()
+        receiver.status = 204
+        with django_capture_on_commit_callbacks(execute=True):
+            webhooks.redeliver(Delivery.objects.get(), by=ada)
+        assert background.deliver_webhooks() == 1
+
+
+def test_the_metrics_and_the_self_check_count_refused_and_waiting_events(hook, receiver, review, client):
+    receiver.status = 400
+    background.deliver_webhooks()
+    events.record("review.withdrawn", by=None, subject="second", data={})
+    Delivery.objects.update(created_at=timezone.now() - timedelta(minutes=5))
+    metrics = client.get("/metrics").text
+    assert 'registry_deliveries_given_up{channel="webhook"} 1.0' in metrics
+    assert 'registry_deliveries_waiting{channel="webhook"} 1.0' in metrics
+    assert 'registry_deliveries_given_up{channel="mail"} 0.0' in metrics
+    assert [problem.text for problem in delivery_problems.list_all() if problem.path == f"/webhooks/{hook[0].pk}/"] == [
+        "The webhook Chat didn't accept 1 event in the last 24 hours. Answered 400. busy",
+        "The webhook Chat has 1 event waiting, the oldest for 5\xa0minutes.",
+    ]
+
+
+def test_the_page_of_a_webhook_has_its_last_error_until_an_event_arrives(hook, receiver, review, ada, client):
+    client.force_login(ada)
+    receiver.status = 404
+    background.deliver_webhooks()
+    page = f"/webhooks/{hook[0].pk}/"
+    assert "404" in client.get(page).context["last_error"]
+    receiver.status = 204
+    events.record("review.withdrawn", by=None, subject="second", data={})
+    background.deliver_webhooks()
+    assert client.get(page).context["last_error"] == ""

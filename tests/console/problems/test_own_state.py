@@ -1,0 +1,46 @@
+"""Administrators see the registry's own problems, and each leads to the page on which it can be mended."""
+
+import time
+
+import pytest
+from django.core.cache import cache
+from django.utils import timezone
+
+from registry.models import OutboxMessage
+from registry.services import outbox
+from registry.services.background import heartbeats
+from tests import background
+from tests.console.browsing import browse, text
+
+
+@pytest.fixture(autouse=True)
+def running_processes(empty_cache, settings):
+    settings.PUBLIC_URL = "http://testserver"
+    background.record_heartbeats()
+
+
+def test_a_silent_beat_is_broken_now_for_administrators_only(ada, ann):
+    assert "The registry:" not in text(browse(ada).get("/problems/"))
+    cache.set(heartbeats.BEAT, time.time() - 310)
+    [row] = browse(ada).get("/problems/").context["urgent_rows"]
+    assert (row.title, row.url) == ("The registry: Beat", "/problems/self-check/")
+    assert "The registry:" not in text(browse(ann).get("/problems/"))
+    assert browse(ann).get("/problems/?source=registry", follow=True).status_code == 403
+
+
+def test_the_page_counts_problems_and_what_was_not_checked(ada):
+    assert "No check found a problem, but 2 had no result." in text(browse(ada).get("/problems/self-check/"))
+    cache.set(heartbeats.BEAT, time.time() - 310)
+    page = text(browse(ada).get("/problems/self-check/"))
+    assert "The registry has 1 problem." in page
+    assert page.index("No beat process has reported") < page.index("PostgreSQL")
+
+
+def test_a_refused_address_leads_to_its_person(ada, ann):
+    error = "The mail server answered 550 <b>no such user</b>"
+    outbox.put("mail", {"to": ann.email})
+    OutboxMessage.objects.update(given_up_at=timezone.now(), last_error=error)
+    [row] = [row for row in browse(ada).get("/problems/").context["rows"] if row.title == "The registry: Deliveries"]
+    page = browse(ada).get(row.url)
+    assert f"The last e-mail to {ann.email} was not delivered." in text(page)
+    assert "550 &lt;b&gt;no such user" in page.content.decode()
