@@ -84,7 +84,7 @@ _STATES |= {
     "failed": ("is-bad", "error"),
     "not_checked": ("", "dashed"),
 }
-_STATE_WORDS = dict(Integration.State.choices)
+_STATE_WORDS = {**dict(Integration.State.choices), **statuses.LABELS}
 _SHORT_UNITS = ((86_400, "d"), (3_600, "h"), (60, "min"))
 _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 

@@ -451,4 +451,4 @@ def test_open_threads_hide_the_password_field_from_the_last_signer(
 def test_sign_action_comes_first_in_the_sidebar(as_: SignInAs, review: Review, cora: Person, mallory: Person) -> None:
     side = as_(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
     assert side.index("/review/sign/consumer_lead/") < side.index('id="signatures"')
-    assert "/review/sign/" not in as_(mallory).get(REVIEW).content.decode()
+    assert f"{REVIEW}sign/" not in as_(mallory).get(REVIEW).content.decode()
