@@ -62,7 +62,7 @@ def split_commands(script):
     script = re.sub(r"(?:^|\s)#[ !].*", "", script.replace("\\\n", " "), flags=re.MULTILINE)
     lexer = shlex.shlex(re.sub(r"\$\([^()]*\)", "output", script), posix=True, punctuation_chars=OPERATORS)
     lexer.whitespace, lexer.whitespace_split, lexer.commenters = " ", True, ""
-    commands = [[]]
+    commands: list[list[str]] = [[]]
     for word in lexer:
         if word in ("<", ">", ">>", "<<"):
             next(lexer)

@@ -49,7 +49,7 @@ def render(settings, tmp_path):
 @pytest.mark.slow
 def test_every_page_is_reached_from_the_contents_and_no_link_is_dead(client, ann):
     client.force_login(ann)
-    documents, links, waiting = {}, set(), {"/manual/"}
+    documents, links, waiting = {}, set[tuple[str, str, str]](), {"/manual/"}
     while waiting:
         url = waiting.pop()
         response = client.get(url)
