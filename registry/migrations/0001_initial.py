@@ -8,8 +8,6 @@ import django.utils.timezone
 from django.conf import settings
 from django.db import migrations, models
 
-import registry.models.live.releases
-
 
 class Migration(migrations.Migration):
     initial = True
@@ -1063,7 +1061,16 @@ class Migration(migrations.Migration):
         migrations.AddConstraint(
             model_name="release",
             constraint=models.CheckConstraint(
-                condition=models.Q(("sha256", registry.models.live.releases.Sha256Hex(models.F("body")))),
+                condition=models.Q(
+                    (
+                        "sha256",
+                        models.Func(
+                            models.F("body"),
+                            template="encode(sha256(%(expressions)s), 'hex')",
+                            output_field=models.TextField(),
+                        ),
+                    )
+                ),
                 name="release_sha256_is_of_body",
             ),
         ),

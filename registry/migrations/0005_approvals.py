@@ -5,7 +5,7 @@ import django.db.models.deletion
 from django.conf import settings
 from django.db import migrations, models
 
-import registry.models.review.reviews
+from registry.migrations._defaults import build_default_requirement
 
 OWN_NAMES = """
 ALTER TABLE registry_signoff DISABLE TRIGGER sign_off_guard;
@@ -153,7 +153,7 @@ class Migration(migrations.Migration):
         migrations.AddField(
             model_name="review",
             name="requirement",
-            field=models.JSONField(default=registry.models.review.reviews.build_default_requirement),
+            field=models.JSONField(default=build_default_requirement),
         ),
         migrations.AddField(
             model_name="signoff",

@@ -2,6 +2,7 @@
 
 import json
 from collections import Counter
+from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
@@ -14,6 +15,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.classification import UNCLASSIFIED
 from registry.formats.importers import updates
 from registry.models import (
+    ALL_FIVE,
     FIVE_ROLES,
     ApprovalRule,
     Description,
@@ -25,7 +27,6 @@ from registry.models import (
     Role,
     Tag,
 )
-from registry.models.review.reviews import build_default_requirement
 from registry.services import signing_teams
 from registry.services.live.forecasts import forecast_approval
 
@@ -81,7 +82,7 @@ def _is_wording(base: Revision, draft: Revision, record: DesignRecord) -> bool:
 
 def build_mode_requirement(mode: ReviewMode) -> dict[str, Any]:
     """Return what a review needs if no rule matches."""
-    requirement = build_default_requirement()
+    requirement = deepcopy(ALL_FIVE)
     if mode == ReviewMode.FIVE_ROLES:
         return requirement
     roles = [Role.AUTHOR] if mode == ReviewMode.ALONE else [Role.AUTHOR, Role.APPROVER]

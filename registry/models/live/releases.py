@@ -19,11 +19,7 @@ from .overrides import Override
 MAX_BODY_SIZE = 1_000_000
 
 
-class Sha256Hex(Func):
-    """PostgreSQL's SHA-256 of a binary column, in hexadecimal."""
-
-    template = "encode(sha256(%(expressions)s), 'hex')"
-    output_field = models.TextField()
+BODY_SHA256 = Func(F("body"), template="encode(sha256(%(expressions)s), 'hex')", output_field=models.TextField())
 
 
 class ReleaseQuerySet(models.QuerySet["Release"]):
@@ -79,7 +75,7 @@ class Release(models.Model):
         ordering = ("environment", "-number")
         constraints = (
             models.UniqueConstraint(fields=("environment", "number"), name="release_number_once"),
-            models.CheckConstraint(condition=Q(sha256=Sha256Hex(F("body"))), name="release_sha256_is_of_body"),
+            models.CheckConstraint(condition=Q(sha256=BODY_SHA256), name="release_sha256_is_of_body"),
             models.CheckConstraint(condition=Q(content_hash__regex=SHA256), name="release_content_hash_is_sha256"),
             models.CheckConstraint(
                 condition=Q(number__gt=0) & Q(epoch__gt=0), name="release_number_and_epoch_positive"

@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents
 from registry.design.record.upgrades import FORMAT, upgrade
+from registry.migrations._defaults import build_default_requirement
 
 from ..accounts.people import Person, filter_by_permission
 from ..authoring.integrations import Integration
@@ -111,11 +112,6 @@ SELECT person_id, slug, is_lead, is_platform, is_privacy, is_security
 FROM registry_membership JOIN registry_team team ON team.id = team_id
 WHERE person_id = ANY(%(people)s)
 """
-
-
-def build_default_requirement() -> dict[str, Any]:
-    """Return a new dict each time, so that changes don't affect other reviews."""
-    return {**ALL_FIVE, "minimums": dict(ALL_FIVE["minimums"])}
 
 
 class ReviewQuerySet(models.QuerySet["Review"]):

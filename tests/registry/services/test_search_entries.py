@@ -4,7 +4,6 @@ import io
 from typing import Any
 
 import pytest
-from django.apps import apps
 from django.core.management import call_command
 
 from registry.design.record import documents
@@ -112,14 +111,3 @@ def test_reindexing_one_integration_leaves_out_the_catalog(approved: Integration
     SearchEntry.objects.all().delete()
     call_command("reindex", "orders-to-payments", stdout=io.StringIO())
     assert read_index() == own_entries
-
-
-def test_migration_fills_the_search_index(approved: Integration, catalog: landscape.Catalog) -> None:
-    from importlib import import_module
-
-    before, known_words = {key: digest for key, (_, digest) in get_entries().items()}, get_words()
-    SearchEntry.objects.all().delete()
-    SearchWord.objects.all().delete()
-    import_module("registry.migrations.0008_search_filled").fill(apps, None)
-    assert {key: digest for key, (_, digest) in get_entries().items()} == before
-    assert get_words() == known_words

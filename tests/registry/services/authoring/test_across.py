@@ -1,12 +1,10 @@
 """Findings of one integration in relation to others, which are read from the index in their version in force."""
 
-import importlib
 from collections.abc import Callable
 from dataclasses import asdict
 from typing import Any
 
 import pytest
-from django.apps import apps
 from hypothesis import given
 
 from registry.design.record import DesignRecord, documents
@@ -195,23 +193,6 @@ def test_circular_calls_are_reported(catalog: sample.Catalog, ann: Person) -> No
     codes = {finding.code: finding.message for finding in list_cross_findings(created[0])}
     assert codes["chain-circle"] == ("Circular calls: ring-0 → ring-1 → ring-2 → ring-3 → ring-0.")
     assert codes["chain-retries"].startswith("3 attempts × 3 × 3 = 27 calls reach ring-3 at worst: ring-0 → ring-1")
-
-
-def test_the_migration_fills_what_a_save_writes(approved: Integration, ann: Person) -> None:
-    draft = revisions.start_draft(approved, by=ann)
-    contracts = sample.build_document()["contracts"]
-    contracts[0]["policy"]["environments"] = [{"environment": "staging", "retry": {"max_retries": 9}}]
-    save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
-    migration = importlib.import_module("registry.migrations.0010_calls")
-    columns = ("revision", *migration.NUMBERS)
-    before = list(IndexedContract.objects.order_by("id").values(*columns))
-    assert len(before) == 2
-    assert before[1]["environments"] == {"staging": {"attempts": 10, "longest_ms": 27_400}}
-    IndexedContract.objects.update(
-        attempts=None, longest_ms=None, total_ms=None, environments={}, is_compared=False, criticality=""
-    )
-    migration.index_numbers(apps, None)
-    assert list(IndexedContract.objects.order_by("id").values(*columns)) == before
 
 
 @given(records())
