@@ -122,7 +122,8 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     starts_at = max(job.next_send_at or now, now - MAX_CATCH_UP)
     job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute
     job.trouble = lease.slowdown_reason
-    job.save(update_fields=("next_send_at", "trouble"))
+    job.is_trouble_skippable = False
+    job.save(update_fields=("next_send_at", "trouble", "is_trouble_skippable"))
     return [
         Claim(
             attempt,

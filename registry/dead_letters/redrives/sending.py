@@ -30,8 +30,9 @@ from registry.dead_letters.redrives.route import Route, find_refusal, load_route
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.waves import (
     WAITING_FOR_READ,
+    Wait,
     advance_when_idle,
-    describe_stalled_consumer,
+    find_consumer_wait,
     find_stop_reason,
     has_work,
     keep_waiting,
@@ -128,8 +129,8 @@ def _send_waves(lease: Lease, until: float) -> int:
     routes = load_routes(job)
     if reason := find_refusal(routes) or find_decryption_problem(job.source):
         return stop(lease, reason)
-    if reason := _find_wait_reason(job, routes):
-        return keep_waiting(lease, reason)
+    if wait := _find_wait(job, routes):
+        return keep_waiting(lease, wait)
     resends = all(guarantees.get_unknown_policy(route) == "resend" for route in routes)
     if not has_work(job, resends=resends):
         return advance_when_idle(lease)
@@ -171,14 +172,14 @@ def _send_batches(lease: Lease, until: float, *, resends: bool) -> int:
     return sent_count
 
 
-def _find_wait_reason(job: RedriveJob, routes: list[Route]) -> str:
-    """Return why nothing can be sent at the moment (an open breaker, or a source or topic that isn't read), or ""."""
+def _find_wait(job: RedriveJob, routes: list[Route]) -> Wait | None:
+    """Return why nothing can be sent at the moment (an open breaker, or a source or topic that isn't read)."""
     for route in routes:
         if breaker := route.describe_open_breaker():
-            return f"Waiting for the circuit breaker. {breaker}"
+            return Wait(f"Waiting for the circuit breaker. {breaker}")
     if job.state != JobState.RUNNING:
-        return ""
-    return describe_stalled_consumer(job) if was_read(job, timezone.now() - MAX_UNREAD) else WAITING_FOR_READ
+        return None
+    return find_consumer_wait(job) if was_read(job, timezone.now() - MAX_UNREAD) else WAITING_FOR_READ
 
 
 def _compute_share(job: RedriveJob, route: Route) -> RateShare | None:

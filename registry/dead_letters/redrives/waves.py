@@ -1,6 +1,7 @@
 """Controls the progress of a redrive from its first messages to all, and what makes it wait, stop or finish."""
 
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from django.db import transaction
 from django.db.models import Count, Max, Q, QuerySet
@@ -23,10 +24,20 @@ MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
 MAX_STALL = timedelta(minutes=5)
 """How long the last wave continues while a message that it sent is unread."""
-WAITING_FOR_CONSUMER = "Waiting until the consumer has acknowledged the messages."
-WAITING_FOR_PERSON = "The broker can't show that the first messages were processed. Check that, then stop waiting."
-WAITING_FOR_FAILURES = "Waits until"
-WAITING_FOR_READ = "Waiting until the source's dead letters are read."
+
+
+class Wait(NamedTuple):
+    """What a redrive waits for, and whether a person may end the wait."""
+
+    text: str
+    is_skippable: bool = False
+
+
+WAITING_FOR_CONSUMER = Wait("Waiting until the consumer has acknowledged the messages.", is_skippable=True)
+WAITING_FOR_PERSON = Wait(
+    "The broker can't show that the first messages were processed. Check that, then stop waiting.", is_skippable=True
+)
+WAITING_FOR_READ = Wait("Waiting until the source's dead letters are read.")
 LetterState = DeadLetter.State
 ItemState = RedriveItem.State
 JobState = RedriveJob.State
@@ -109,9 +120,9 @@ def advance_when_idle(lease: Lease) -> int:
         _begin_wave(job)
     elif counts.get(ItemState.UNCERTAIN):
         uncertain = format_count(counts[ItemState.UNCERTAIN], "message was", "messages were")
-        _set_trouble(job, f"Needs a decision: it is unknown whether {uncertain} delivered.")
+        _set_trouble(job, Wait(f"Needs a decision: it is unknown whether {uncertain} delivered."))
     elif counts.get(ItemState.WAITING):
-        _set_trouble(job, "Waiting for older messages with the same keys.")
+        _set_trouble(job, Wait("Waiting for older messages with the same keys."))
     return 0
 
 
@@ -135,9 +146,8 @@ def _begin_wave(job: RedriveJob) -> None:
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
         ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.source.returns_within_seconds))
         if ends_at > timezone.now():
-            return _set_trouble(
-                job, f"{WAITING_FOR_FAILURES} {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
-            )
+            text = f"Waits until {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
+            return _set_trouble(job, Wait(text, is_skippable=True))
         if not was_read(job, ends_at):
             return _set_trouble(job, WAITING_FOR_READ)
     job.wave += 1
@@ -147,15 +157,15 @@ def _begin_wave(job: RedriveJob) -> None:
     return None
 
 
-def describe_stalled_consumer(job: RedriveJob) -> str:
-    """Return why the last wave waits for the consumer, or "" if it doesn't."""
+def find_consumer_wait(job: RedriveJob) -> Wait | None:
+    """Return why the last wave waits for the consumer, or None if it doesn't."""
     stalled_items = _select_awaited(job).filter(read_at__isnull=True, settled_at__lt=timezone.now() - MAX_STALL)
-    return WAITING_FOR_CONSUMER if stalled_items.exists() else ""
+    return WAITING_FOR_CONSUMER if stalled_items.exists() else None
 
 
 def is_wait_skippable(job: RedriveJob) -> bool:
     is_sending = job.state in (JobState.CANARY, JobState.RUNNING)
-    return is_sending and job.trouble.startswith((WAITING_FOR_CONSUMER, WAITING_FOR_PERSON, WAITING_FOR_FAILURES))
+    return is_sending and bool(job.trouble) and job.is_trouble_skippable
 
 
 @transaction.atomic
@@ -192,9 +202,10 @@ def _finish(job: RedriveJob, counts: dict[str, int]) -> None:
     jobs.record_event("redrive.finished", job, by=None, counts=counts)
 
 
-def _set_trouble(job: RedriveJob, trouble: str) -> None:
-    job.trouble = trouble[:500]
-    job.save(update_fields=("trouble",))
+def _set_trouble(job: RedriveJob, wait: Wait) -> None:
+    job.trouble = wait.text[:500]
+    job.is_trouble_skippable = wait.is_skippable
+    job.save(update_fields=("trouble", "is_trouble_skippable"))
 
 
 @transaction.atomic
@@ -204,8 +215,8 @@ def stop(lease: Lease, reason: str) -> int:
 
 
 @transaction.atomic
-def keep_waiting(lease: Lease, trouble: str) -> int:
-    _set_trouble(renew(lease, JobState.CANARY, JobState.RUNNING), trouble)
+def keep_waiting(lease: Lease, wait: Wait) -> int:
+    _set_trouble(renew(lease, JobState.CANARY, JobState.RUNNING), wait)
     return 0
 
 
@@ -227,4 +238,5 @@ def _back_off(job: RedriveJob, problem: str) -> None:
     job.setbacks = min(job.setbacks + 1, 1_000)
     job.next_send_at = timezone.now() + min(MAX_BACKOFF, timedelta(seconds=2 ** min(job.setbacks, 10)))
     job.trouble = truncate(problem, 500)
-    job.save(update_fields=("setbacks", "next_send_at", "trouble"))
+    job.is_trouble_skippable = False
+    job.save(update_fields=("setbacks", "next_send_at", "trouble", "is_trouble_skippable"))

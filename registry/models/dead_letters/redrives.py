@@ -110,6 +110,8 @@ class RedriveJob(models.Model):
     """What the redrive is waiting for, such as a circuit breaker, an unavailable broker, or messages that may fail
     again.
     """
+    is_trouble_skippable = models.BooleanField(default=False, db_default=False)
+    """Whether a person may end the wait that `trouble` describes."""
     setbacks = models.PositiveSmallIntegerField(default=0)
     """The number of consecutive failures to reach the broker."""
     resumed_at = models.DateTimeField(null=True)

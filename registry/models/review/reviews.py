@@ -70,8 +70,6 @@ ALONE_MEANING = (
     "I wrote this design record and approve it alone; no second person has reviewed it. "
     "Its settings may be served to running services."
 )
-WITHDRAWN_PREFIX = "Signature withdrawn by "
-"""Begins the stored reason of a signature that its signer took back. The end of a round gives other reasons."""
 
 ALL_FIVE: dict[str, Any] = {
     "rule": "",
@@ -311,6 +309,8 @@ class Review(models.Model):
     """Whether new values of an enum were harmless when the round was submitted."""
     documentation_keywords = models.JSONField(default=list, db_default=[])
     """The changed extensions and options that were marked as documentation when the round was submitted."""
+    describes_observed_calls = models.BooleanField(default=False, db_default=False)
+    """Whether the draft was made from observed calls and submitted with them, so that it can be signed with others."""
     dispute = models.TextField(blank=True, default="", db_default="")
     """Why the author thinks that the change breaks no consumer, against the verdict."""
     requirement = models.JSONField(default=build_default_requirement)
@@ -474,6 +474,8 @@ class SignOff(models.Model):
     signature = models.CharField(max_length=88)
     voided_at = models.DateTimeField(null=True)
     void_reason = models.TextField(null=True)
+    is_withdrawn = models.BooleanField(default=False, db_default=False)
+    """Whether its signer voided it, and not the end of its review."""
 
     class Meta:
         ordering = ("signed_at", "id")
@@ -500,10 +502,6 @@ class SignOff(models.Model):
     def is_alone(self) -> bool:
         """Whether this signature approved the version without a second person. The mark is part of what is signed."""
         return bool(self.saw.get("alone"))
-
-    @property
-    def is_withdrawn(self) -> bool:
-        return (self.void_reason or "").startswith(WITHDRAWN_PREFIX)
 
     @property
     def full_name(self) -> str:

@@ -6,7 +6,6 @@ from urllib.parse import urlencode
 from django.db.models import Exists, F, OuterRef, Q, QuerySet, Subquery
 
 from registry.models import Person, Review, SignOff
-from registry.models.review.reviews import WITHDRAWN_PREFIX
 from registry.support.page_paths import build_path
 
 
@@ -39,7 +38,7 @@ def build_for_integrations(slugs: Collection[str], person: Person) -> dict[str, 
 
 
 def _select_sign_offs() -> QuerySet[SignOff]:
-    return SignOff.objects.exclude(void_reason__startswith=WITHDRAWN_PREFIX)
+    return SignOff.objects.exclude(is_withdrawn=True)
 
 
 def _build_url(slug: str, version: str, number: int, since: int | None) -> str:

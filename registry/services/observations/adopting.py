@@ -101,7 +101,9 @@ def start_design(observation: Observation, answers: Answers, *, by: Person) -> t
 def submit(integration: Integration, *, by: Person) -> None:
     """Start a review of its own for the draft. Raises DomainError."""
     draft = integration.revisions.latest("number")
-    submitting.submit(draft, by=by, if_match=draft.etag, change_note=NOTE, justification=NOTE)
+    submitting.submit(
+        draft, by=by, if_match=draft.etag, change_note=NOTE, justification=NOTE, describes_observed_calls=True
+    )
 
 
 def _fill_gaps(integration: Integration, answers: Answers, by: Person) -> None:

@@ -7,12 +7,11 @@ from django.db.models import Q, QuerySet
 
 from registry.models import Person, Review, Role
 from registry.services.accounts.identities import Identity
-from registry.services.observations.adopting import NOTE
 from registry.services.review import reviews
 from registry.support.errors import Conflict, DomainError
 
 MAX_AT_ONCE = 50
-IS_ADOPTED = Q(change_note=NOTE, integration__in_force__isnull=True, round=1)
+IS_ADOPTED = Q(describes_observed_calls=True, integration__in_force__isnull=True, round=1)
 
 
 @dataclass(frozen=True, slots=True)

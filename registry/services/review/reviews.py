@@ -26,7 +26,6 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.models.review.reviews import WITHDRAWN_PREFIX
 from registry.services import locks, requirements
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
@@ -111,10 +110,10 @@ def withdraw_signature(review: Review, *, by: Person, reason: str = "") -> Revie
     sign_offs = list(own_sign_offs)
     if not sign_offs:
         raise Conflict("You have no signature in this round.", "Only the person who signed can withdraw a signature.")
-    void_reason = WITHDRAWN_PREFIX + by.name
+    void_reason = f"Signature withdrawn by {by.name}"
     if reason:
         void_reason += f": {reason}"
-    own_sign_offs.update(voided_at=timezone.now(), void_reason=void_reason)
+    own_sign_offs.update(voided_at=timezone.now(), void_reason=void_reason, is_withdrawn=True)
     event_data = {
         "round": locked_review.round,
         "roles": [sign_off.role for sign_off in sign_offs],

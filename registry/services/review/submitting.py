@@ -40,6 +40,7 @@ def submit(
     justification: str = "",
     author_name: str = "",
     dispute: str = "",
+    describes_observed_calls: bool = False,
 ) -> Review:
     """Lock the draft and request signatures. Errors prevent this; each warning needs a justification, given by the
     finding's key. `justification` covers the others. A machine account submits for the user `author_name`, or for its
@@ -87,6 +88,7 @@ def submit(
         content_hash=locked_draft.content_hash,
         section_hashes=locked_draft.section_hashes,
         change_note=note,
+        describes_observed_calls=describes_observed_calls,
         findings=[_dump_finding(finding) for finding in findings],
         justifications=reasons,
         dispute="" if verdict.name == "harmless" else dispute,

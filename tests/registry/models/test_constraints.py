@@ -313,6 +313,7 @@ def test_a_sign_off_is_voided_once_with_a_reason_and_never_changes(review: Revie
         {"meaning": "x"},
         {"signature": "x"},
         {"saw": {"a": 1}},
+        {"is_withdrawn": True},
         {"signed_at": NOW + timedelta(days=1)},
     ):
         assert_violates("sign_off_never_changes", partial(_update, sign_off, **change))

@@ -111,7 +111,7 @@ def test_changed_message_with_the_attempt_number_leaves_the_result_unknown(lette
     assert list_states(source) == ["uncertain", "open"]
 
 
-@pytest.mark.parametrize(("needs_evidence", "trouble"), [(True, waves.WAITING_FOR_PERSON), (False, "")])
+@pytest.mark.parametrize(("needs_evidence", "trouble"), [(True, waves.WAITING_FOR_PERSON.text), (False, "")])
 def test_without_evidence_only_a_person_is_asked_and_a_program_sees_the_end(
     source, stream, start_redrive, needs_evidence, trouble
 ):

@@ -56,7 +56,7 @@ def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
 
 def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
-    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER
+    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER.text
     assert read_note(job) == "The consumer group payment-workers has not acknowledged it."
     assert results.decide_results(at=get_future_time()) == 0
     assert len(stream.read_ids()) == 1
@@ -81,7 +81,7 @@ def test_wave_waits_a_short_time_after_the_message_was_read(job: RedriveJob, str
 def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, stream: Stream) -> None:
     RedriveJob.objects.update(wave=2, state="running")
     let_time_pass(301)
-    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER
+    assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER.text
     assert len(stream.read_ids()) == 1
     stream.consume()
     assert run_cycles(job).state == "finished"
