@@ -1,0 +1,152 @@
+"""Rules for the source that no linter has. The judge is its syntax tree."""
+
+import ast
+import re
+from graphlib import TopologicalSorter
+
+import pytest
+
+from server.places import PROJECT
+
+pytestmark = pytest.mark.slow
+SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
+LABEL = re.compile(r"[A-Z][a-z]{2,}")
+READS_FOREIGN_TEXT = (
+    # Documents and notes that people wrote.
+    "registry/formats/importers/",
+    "registry/design/rules/standard_rows.py",
+    "registry/design/rules/topics.py",
+    # Errors of other programs and libraries that have no code.
+    "console/accounts/openid_connect.py",
+    "registry/brokers/nats.py",
+    "registry/brokers/redis_streams.py",
+    "registry/dead_letters/failure_headers/",
+    "registry/delivery/feed.py",
+    "registry/design/compatibility/graphql.py",
+    "registry/search/finder.py",
+)
+NOT_SHOWN = {"laid out", "Bad"}
+"""A member of a Literal type, and a heading in the docstring of a rule."""
+
+
+def iter_modules(*folders):
+    for folder in folders:
+        for path in sorted((PROJECT / folder).rglob("*.py")):
+            yield path.relative_to(PROJECT).as_posix(), ast.parse(path.read_text())
+
+
+def list_sentence_names(tree):
+    assignments = [node for node in tree.body if isinstance(node, ast.Assign) and isinstance(node.value, ast.Constant)]
+    return {ast.unparse(node.targets[0]) for node in assignments if is_sentence(node.value.value)}
+
+
+def is_sentence(text):
+    return isinstance(text, str) and text not in NOT_SHOWN and bool(SENTENCE.search(text))
+
+
+def list_searched(node):
+    """Return what a node looks for inside a text or in the database."""
+    match node:
+        case ast.Compare(left, [ast.In() | ast.NotIn()]):
+            return [left]
+        case ast.Call(ast.Attribute(attr="startswith" | "endswith"), arguments):
+            return arguments
+        case ast.Call(ast.Attribute(attr="filter" | "exclude") | ast.Name("Q"), _, keywords):
+            return [keyword.value for keyword in keywords]
+    return []
+
+
+def flatten(operands):
+    return [element for operand in operands for element in getattr(operand, "elts", [operand])]
+
+
+def find_decisions(tree, sentence_names, *, has_labels=False):
+    """Return where a sentence is searched for, or compared with a copy of itself.
+
+    A constant may be compared as a whole, because rewording it changes both sides.
+    """
+    decisions = []
+    for node in ast.walk(tree):
+        searched = flatten(list_searched(node))
+        compared = flatten([node.left, *node.comparators]) if isinstance(node, ast.Compare) else []
+        texts = [operand.value for operand in searched + compared if isinstance(operand, ast.Constant)]
+        labels = {text for text in texts if has_labels and isinstance(text, str) and LABEL.fullmatch(text)} - NOT_SHOWN
+        names = {operand.id for operand in searched if isinstance(operand, ast.Name)}
+        if labels or names & sentence_names or any(map(is_sentence, texts)):
+            decisions.append(ast.unparse(node))
+    return decisions
+
+
+@pytest.mark.parametrize(
+    "source",
+    ["job.trouble.startswith((WAITING, OTHER))", "Q(note=WAITING)", "title == 'Unknown cause'", "action in ('Sign',)"],
+)
+def test_a_decision_by_a_sentence_is_recognized(source):
+    assert find_decisions(ast.parse(source), {"WAITING"}, has_labels=True)
+
+
+def test_no_sentence_decides_a_state_in_python():
+    trees = dict(iter_modules("registry", "console", "api"))
+    names_by_module = {
+        path.removesuffix(".py").replace("/", "."): list_sentence_names(tree) for path, tree in trees.items()
+    }
+    decisions = {}
+    for path, tree in trees.items():
+        names = list_sentence_names(tree)
+        for node in tree.body:
+            if isinstance(node, ast.ImportFrom):
+                names |= {alias.name for alias in node.names} & names_by_module.get(node.module or "", set())
+        if not path.startswith(READS_FOREIGN_TEXT):
+            decisions[path] = find_decisions(tree, names, has_labels=path.startswith("console/"))
+
+    assert {path: places for path, places in decisions.items() if places} == {}
+
+
+@pytest.mark.parametrize(
+    ("files", "decision"),
+    [
+        ("templates/**/*.html", r"""\{% (?:el)?if [^%]*(?:==|!=) ["'](?:[A-Z][a-z]|[a-z]+ [a-z]{4})"""),
+        (
+            "static/js/**/*.js",
+            r"""(?:textContent|innerText|message)(?:\??\.\w+\(\))*(?: [=!]== |\.(?:includes|startsWith)\()["'`]\w""",
+        ),
+    ],
+)
+def test_no_sentence_decides_a_state_in_a_page(files, decision):
+    assert [path for path in PROJECT.glob(files) if re.search(decision, path.read_text())] == []
+
+
+def list_imports(path, tree):
+    """Return the full names that a module imports, also inside functions and for the type checker."""
+    package = path.split("/")[:-1]
+    names = set()
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            names |= {alias.name for alias in node.names}
+        elif isinstance(node, ast.ImportFrom):
+            base = package[: len(package) + 1 - node.level] if node.level else []
+            names |= {".".join(filter(None, [*base, node.module, alias.name])) for alias in node.names}
+    return names
+
+
+def test_migrations_import_nothing_of_the_product():
+    imports = {name for path, tree in iter_modules("registry/migrations") for name in list_imports(path, tree)}
+
+    assert "django.db.migrations" in imports
+    assert {name for name in imports if re.match(r"(registry(?!\.migrations)|console|api|server)\b", name)} == set()
+
+
+def test_the_python_sdk_has_no_import_circle():
+    imports = {}
+    for full_path, tree in iter_modules("sdk/python/src"):
+        path = full_path.removeprefix("sdk/python/src/")
+        imports[path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")] = list_imports(path, tree)
+    graph = {
+        module: {name if name in imports else name.rpartition(".")[0] for name in names} & imports.keys()
+        for module, names in imports.items()
+    }
+
+    order = list(TopologicalSorter(graph).static_order())
+
+    assert "integration_registry.integration" in graph["integration_registry.registry"]
+    assert order.index("integration_registry.integration") < order.index("integration_registry.registry")
