@@ -36,8 +36,11 @@ def iter_modules(*folders):
 
 
 def list_sentence_names(tree):
-    assignments = [node for node in tree.body if isinstance(node, ast.Assign) and isinstance(node.value, ast.Constant)]
-    return {ast.unparse(node.targets[0]) for node in assignments if is_sentence(node.value.value)}
+    return {
+        ast.unparse(node.targets[0])
+        for node in tree.body
+        if isinstance(node, ast.Assign) and isinstance(node.value, ast.Constant) and is_sentence(node.value.value)
+    }
 
 
 def is_sentence(text):
