@@ -45,7 +45,8 @@ OTHER_PROGRAMS = {
         "deploy/make-secrets",
     ),
 }
-"""They change the reader's machine or servers. Of a block that only runs these, just the shell's syntax is checked."""
+"""They change the reader's machine or servers, so only the shell's syntax is checked here. tests/image runs the steps
+for installing, backing up and restoring."""
 
 
 def runs_only_other_programs(block):

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from console.manual import files as manual_files
 from server.places import PROJECT
 from tests.image import images
 from tests.image.hosts import create_disk, start_host
@@ -80,8 +81,9 @@ def check_image_files(container):
     assert [name for name in (*PRIVATE_FILES, "notes.txt", "tests", ".git") if (project / name).exists()] == []
     assert (project / "docs/operate/compose.md").exists()
     sdk_files = {path.relative_to(project) for path in (project / "sdk").rglob("*") if path.is_file()}
-    sdk_pages = [PROJECT / "sdk/README.md", *PROJECT.glob("sdk/*/README.md")]
-    assert sdk_files == {page.relative_to(PROJECT) for page in sdk_pages}
+    manual_paths = [*manual_files.list_pages().values(), *manual_files.list_attachments().values()]
+    assert [path for path in manual_paths if not (project / path).exists()] == []
+    assert sdk_files == {Path(path) for path in manual_paths if path.startswith("sdk/")}
 
 
 def test_image_installation_backup_and_restores(container, checkout, certificate):
