@@ -77,9 +77,8 @@ class StandIns(RepeatedStep):
 
 
 def _is_waiting(request: Any) -> bool:
-    return bool(
-        getattr(request.task, "queue", queues.OWN) != queues.OWN and time.time() - request.time_start > WAITING_AFTER_S
-    )
+    calls_server = request.delivery_info["routing_key"] != queues.OWN
+    return bool(calls_server and time.time() - request.time_start > WAITING_AFTER_S)
 
 
 def _can_remove_process(worker: Any) -> bool:
