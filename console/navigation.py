@@ -88,7 +88,7 @@ OTHER_PAGES = (
     Page("Topics", "topics", words="queues"),
     Page("Events", "events", words="cloudevents"),
     Page("Findings", "problems", "?source=findings", words="problems warnings"),
-    Page("Differences from designs", "problems", "?source=differences", words="observed drift silent different"),
+    Page("Drift", "problems", "?source=differences", words="observed differences from designs silent different"),
     Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
     Page("Sign adopted designs", "sign-adopted", words="observed many signatures"),
     Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
