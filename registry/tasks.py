@@ -4,11 +4,13 @@ Work with other servers is one task for each destination, so that a server that 
 Keep the names: during an upgrade, an older beat still sends them.
 """
 
+import logging
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any
 
 from celery import Task, shared_task
+from django.db import OperationalError, connection
 
 from registry.dead_letters import causes, design_sync, ledger
 from registry.dead_letters.collection import collecting, refreshing, schema_fetching
@@ -40,6 +42,8 @@ from registry.services.notifications import deliveries, token_expiry
 from registry.services.observations import comparing, past, reading
 from registry.services.operations import clean_up
 from registry.services.review import reminders
+
+log = logging.getLogger(__name__)
 
 OWN_BUDGET_S = 290
 GRACE_S = 10
@@ -96,8 +100,17 @@ def start(task: Task, *arguments: Any, queue: str) -> None:
 
 
 def _register(function: Callable[..., None], name: str, *, budget_s: int, bind: bool = False) -> Any:
+    def run(*arguments: Any) -> None:
+        try:
+            function(*arguments)
+        except OperationalError as error:
+            if connection.connection is not None:
+                raise
+            # During an outage, several tasks a second would each log the same long trace.
+            log.error("%s can't connect to PostgreSQL: %s", name, str(error).partition("\n")[0])
+
     limits = {"soft_time_limit": budget_s, "time_limit": budget_s + GRACE_S}
-    return shared_task(function, name=f"registry.tasks.{name}", bind=bind, **limits)
+    return shared_task(run, name=f"registry.tasks.{name}", bind=bind, **limits)
 
 
 # --- e-mail and webhooks ---------------------------------------------------------------------------------------------
