@@ -97,6 +97,7 @@ def _describe_warnings(user: Person) -> dict[str, Any]:
         "last_in": user.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
         "reviews": Review.objects.waiting_for(user).values("integration__name", "integration__slug")[:MAX_REVIEWS],
         "most": MAX_REVIEWS,
+        "has_late_mail": delivery_problems.has_late_mail(user),
         "refused_mail": delivery_problems.find_refused_mail(user),
     }
 

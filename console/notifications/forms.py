@@ -20,7 +20,7 @@ class WebhookForm(forms.Form):
     url = forms.CharField(
         max_length=2_000,
         label="URL",
-        help_text="An https URL that is reachable from the internet and responds with 2xx within ten seconds.",
+        help_text="An https URL on the internet, or any URL in WEBHOOK_NETWORKS. It has to respond with 2xx.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
     team = forms.ModelChoiceField(

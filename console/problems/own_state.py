@@ -24,11 +24,12 @@ def describe_problems() -> Iterator[ActionRow]:
         check = self_check.CHECKS[name]
         for result in results:
             if result.state in (State.PROBLEM, State.DOWN):
+                stops_work = check.stops_work or result.stops_work
                 yield ActionRow(
-                    NOW if check.stops_work else LATE,
+                    NOW if stops_work else LATE,
                     None,
                     "",
-                    "error" if check.stops_work else "warning",
+                    "error" if stops_work else "warning",
                     f"The registry: {check.label}",
                     "",
                     f"{result.text} {result.fix}",

@@ -7,7 +7,8 @@ from django.shortcuts import render
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import Broker, DeadLetterSource, Environment, Webhook
+from registry.models import Broker, DeadLetterSource, Environment
+from registry.services.operations import delivery_problems
 
 
 def connections(request: PageRequest) -> HttpResponse:
@@ -19,7 +20,7 @@ def connections(request: PageRequest) -> HttpResponse:
     context = {
         "brokers": Broker.objects.select_related("environment").prefetch_related(Prefetch("sources", sources)),
         "environments": Environment.objects.select_related("telemetry_server") if may_manage else [],
-        "webhooks": Webhook.objects.select_related("created_by") if may_manage else [],
+        "webhooks": delivery_problems.select_webhooks().select_related("created_by") if may_manage else [],
         "may_manage": may_manage,
         "may_pick": permissions.may_add_sources(by),
     }

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 
-from django.db.models import Count, Min, Q
+from django.db.models import Count, Exists, Min, OuterRef, Q, QuerySet, Subquery
 from django.template.defaultfilters import pluralize
 from django.utils import timezone
 from django.utils.timesince import timesince
@@ -23,6 +23,7 @@ class Problem:
     text: str
     fix: str
     path: str = ""
+    stops_work: bool = False
 
 
 def list_all() -> list[Problem]:
@@ -34,6 +35,18 @@ def find_refused_mail(person: Person) -> OutboxMessage | None:
     return OutboxMessage.objects.given_up().filter(payload__to=person.email).last()
 
 
+def has_late_mail(person: Person) -> bool:
+    return OutboxMessage.objects.waiting().filter(_build_late_filter(), payload__to=person.email).exists()
+
+
+def select_webhooks() -> QuerySet[Webhook]:
+    """Return the webhooks with `is_failing`: an event waits for another attempt, or the newest was given up."""
+    deliveries = Delivery.objects.filter(webhook=OuterRef("pk"))
+    is_repeating = Exists(deliveries.filter(state=Delivery.State.WAITING, attempts__gt=0))
+    webhooks = Webhook.objects.alias(newest_state=Subquery(deliveries.order_by("-id").values("state")[:1]))
+    return webhooks.annotate(is_failing=is_repeating | Q(newest_state=Delivery.State.GIVEN_UP))
+
+
 def find_webhook_error(webhook: Webhook) -> str:
     """Return the error of the oldest event that is being tried again, or else that of the newest event."""
     deliveries = Delivery.objects.filter(webhook=webhook).order_by("id").only("id")
@@ -43,14 +56,14 @@ def find_webhook_error(webhook: Webhook) -> str:
 
 def _describe_waiting_mail() -> Iterator[Problem]:
     mails = OutboxMessage.objects.waiting().filter(kind__in=outbox.KINDS_BY_DESTINATION[outbox.MAIL])
-    late = Q(attempts__gt=0) | Q(created_at__lt=timezone.now() - OVERDUE_AFTER)
-    oldest = mails.filter(late).order_by("-attempts", "id").first()
+    oldest = mails.filter(_build_late_filter()).order_by("-attempts", "id").first()
     if oldest is None:
         return
     count = mails.count()
-    text = f"{count:,} e-mail{pluralize(count, ' is,s are')} waiting. {oldest.last_error}".strip()
+    text = f"{count:,} e-mail{pluralize(count, ' is,s are')} waiting. {_end_sentence(oldest.last_error)}".strip()
     if oldest.last_error:
-        yield Problem(text, "Check EMAIL_URL and the mail server. The registry keeps trying for five days.")
+        fix = "Check EMAIL_URL and the mail server. The registry keeps trying for five days."
+        yield Problem(text, fix, stops_work=True)
     else:
         yield Problem(text, "Check the worker.")
 
@@ -58,7 +71,8 @@ def _describe_waiting_mail() -> Iterator[Problem]:
 def _describe_refused_mail() -> Iterator[Problem]:
     errors_by_address = dict(OutboxMessage.objects.given_up().values_list("payload__to", "last_error"))
     for person in Person.objects.filter(is_active=True, email__in=errors_by_address).order_by("pk")[:MAX_OF_KIND]:
-        text = f"E-mail to {person.name} ({person.email}) was not delivered. {errors_by_address[person.email]}"
+        error = _end_sentence(errors_by_address[person.email])
+        text = f"E-mail to {person.name} ({person.email}) was not delivered. {error}"
         yield Problem(text, "Correct the address.", build_path("person", person.pk))
 
 
@@ -78,4 +92,15 @@ def _describe_webhooks() -> Iterator[Problem]:
         else:
             text = f"The webhook {name} didn't accept {events} in the last 24 hours."
             fix = "Check its URL and its receiver, then send them again."
-        yield Problem(f"{text} {error}".strip(), fix, build_path("webhook", webhook_id))
+        yield Problem(f"{text} {_end_sentence(error)}".strip(), fix, build_path("webhook", webhook_id))
+
+
+def _build_late_filter() -> Q:
+    return Q(attempts__gt=0) | Q(created_at__lt=timezone.now() - OVERDUE_AFTER)
+
+
+def _end_sentence(error: str) -> str:
+    """Other servers' answers have no full stop, and would run into the next sentence."""
+    if not error or error.endswith((".", "!", "?")):
+        return error
+    return f"{error}."

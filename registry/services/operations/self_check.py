@@ -42,14 +42,15 @@ class Result:
     """The page on which an administrator can mend it."""
     code: str = ""
     """What everyone may learn, if that is more than the state. `text` can contain names of hosts and people."""
+    stops_work: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Check:
     label: str
     run: Callable[[], Iterator[Result]]
-    needs: str = ""
-    """The check of the server without which this one can't run."""
+    needs: tuple[str, ...] = ()
+    """The checks without which this one can't run."""
     stops_work: bool = False
 
 
@@ -58,8 +59,9 @@ def run(*names: str) -> dict[str, list[Result]]:
     results: dict[str, list[Result]] = {}
     for name in names or CHECKS:
         check = CHECKS[name]
-        if any(result.state is not State.OK for result in results.get(check.needs, ())):
-            results[name] = [Result(State.UNKNOWN, f"Not checked, because of {CHECKS[check.needs].label}.")]
+        failed = [need for need in check.needs for result in results.get(need, ()) if result.state is not State.OK]
+        if failed:
+            results[name] = [Result(State.UNKNOWN, f"Not checked, because the check {CHECKS[failed[0]].label} failed.")]
             continue
         try:
             results[name] = list(check.run())
@@ -86,7 +88,7 @@ def _check_migrations() -> Iterator[Result]:
     try:
         missing_count = server_probes.count_missing_migrations()
     except server_probes.DATABASE_ERRORS as error:
-        yield _describe_outage(error, State.DOWN, "Run migrate when PostgreSQL answers.")
+        yield _describe_outage(error, State.DOWN, "This can be checked when PostgreSQL answers.")
         return
     if missing_count:
         code = f"{missing_count} to apply"
@@ -141,7 +143,7 @@ def _check_beat() -> Iterator[Result]:
 
 
 def _describe_silence(process: str, age_s: float | None) -> Result:
-    fix = f"Run 'integration-registry {process}'. Until then, e-mails, webhooks and dead letters wait."
+    fix = f"Start it: its unit in systemd is registry@{process}. Until then, all background work waits."
     if age_s is not None:
         silence = timesince(timezone.now() - timedelta(seconds=age_s))
         return Result(State.PROBLEM, f"No {process} process has reported for {silence}.", fix, code="silent")
@@ -153,7 +155,7 @@ def _describe_silence(process: str, age_s: float | None) -> Result:
 def _check_deliveries() -> Iterator[Result]:
     problems = delivery_problems.list_all()
     for problem in problems:
-        yield Result(State.PROBLEM, problem.text, problem.fix, problem.path)
+        yield Result(State.PROBLEM, problem.text, problem.fix, problem.path, stops_work=problem.stops_work)
     if not problems:
         yield Result(State.OK, "No e-mail or webhook event is overdue or refused.")
 
@@ -163,7 +165,7 @@ def _check_last_backup() -> Iterator[Result]:
         yield Result(State.UNKNOWN, "Not checked, because BACKUP_EVERY_HOURS is 0.")
         return
     written_at = backups.find_last_backup_time()
-    fix = "Schedule 'integration-registry backup'. If you back up PostgreSQL in another way, set BACKUP_EVERY_HOURS=0."
+    fix = "Run backup on a schedule. If you back up PostgreSQL in another way, set BACKUP_EVERY_HOURS=0."
     if written_at is None:
         yield Result(State.PROBLEM, "No backup is recorded.", fix)
         return
@@ -198,12 +200,12 @@ def _check_host_names() -> Iterator[Result]:
 CHECKS = {
     "postgresql": Check("PostgreSQL", _check_postgresql, stops_work=True),
     "migrations": Check("Migrations", _check_migrations, stops_work=True),
-    "pool": Check("Database connections", _check_pool, needs="postgresql", stops_work=True),
+    "pool": Check("Database connections", _check_pool, needs=("postgresql",), stops_work=True),
     "valkey": Check("Valkey", _check_valkey, stops_work=True),
-    "worker": Check("Worker", _check_worker, needs="valkey", stops_work=True),
-    "beat": Check("Beat", _check_beat, needs="valkey", stops_work=True),
-    "deliveries": Check("Deliveries", _check_deliveries, needs="migrations"),
-    "backup": Check("Last backup", _check_last_backup, needs="migrations"),
-    "backup_client": Check("Backup client", _check_backup_client, needs="postgresql"),
+    "worker": Check("Worker", _check_worker, needs=("valkey",), stops_work=True),
+    "beat": Check("Beat", _check_beat, needs=("valkey",), stops_work=True),
+    "deliveries": Check("Deliveries", _check_deliveries, needs=("postgresql", "migrations")),
+    "backup": Check("Last backup", _check_last_backup, needs=("postgresql", "migrations")),
+    "backup_client": Check("Backup client", _check_backup_client, needs=("postgresql",)),
     "host_names": Check("Host names", _check_host_names),
 }

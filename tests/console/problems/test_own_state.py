@@ -44,3 +44,12 @@ def test_a_refused_address_leads_to_its_person(ada, ann):
     page = browse(ada).get(row.url)
     assert f"The last e-mail to {ann.email} was not delivered." in text(page)
     assert "550 &lt;b&gt;no such user" in page.content.decode()
+
+
+def test_a_failing_mail_server_is_broken_now_and_shows_on_the_pages_of_those_who_wait(ada, ann):
+    outbox.put("mail", {"to": ann.email})
+    OutboxMessage.objects.update(attempts=1, last_error="The mail server can't be used: timed out")
+    [row] = browse(ada).get("/problems/").context["urgent_rows"]
+    assert "timed out. Check EMAIL_URL" in row.text
+    assert "is still waiting" in text(browse(ada).get(f"/people/{ann.pk}/"))
+    assert "is still waiting" not in text(browse(ada).get(f"/people/{ada.pk}/"))

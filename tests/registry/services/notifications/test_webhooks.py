@@ -354,7 +354,7 @@ def test_the_metrics_and_the_self_check_count_refused_and_waiting_events(hook, r
     assert 'registry_deliveries_waiting{channel="webhook"} 1.0' in metrics
     assert 'registry_deliveries_given_up{channel="mail"} 0.0' in metrics
     assert [problem.text for problem in delivery_problems.list_all() if problem.path == f"/webhooks/{hook[0].pk}/"] == [
-        "The webhook Chat didn't accept 1 event in the last 24 hours. Answered 400. busy",
+        "The webhook Chat didn't accept 1 event in the last 24 hours. Answered 400. busy.",
         "The webhook Chat has 1 event waiting, the oldest for 5\xa0minutes.",
     ]
 
@@ -365,7 +365,9 @@ def test_the_page_of_a_webhook_has_its_last_error_until_an_event_arrives(hook, r
     background.deliver_webhooks()
     page = f"/webhooks/{hook[0].pk}/"
     assert "404" in client.get(page).context["last_error"]
+    assert b"Failing" in client.get(reverse("connections")).content
     receiver.status = 204
     events.record("review.withdrawn", by=None, subject="second", data={})
     background.deliver_webhooks()
     assert client.get(page).context["last_error"] == ""
+    assert b"Failing" not in client.get(reverse("connections")).content
