@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from registry.services.audit.webhook_queue import KINDS
 from server import record_reference, references
 
 PROJECT = Path(__file__).parents[2]
@@ -79,6 +80,11 @@ def test_every_metric_is_in_the_reference() -> None:
         for name in re.findall(r'"(registry_[a-z_]+)"', source.read_text(encoding="utf-8"))
     }
     assert {name for name in metric_names if name not in reference} == set()
+
+
+def test_every_event_of_a_webhook_is_in_the_reference() -> None:
+    reference = (PROJECT / "docs/reference/webhook-events.md").read_text(encoding="utf-8")
+    assert {kind: label for label, kind in re.findall(r"\| (.+) \| `registry\.(.+)` \|", reference)} == KINDS
 
 
 def test_every_command_is_in_the_reference() -> None:

@@ -57,7 +57,8 @@ def save(
     if not keeps_url and HIDDEN in url:
         validator.add_error("url", "is shortened", "Paste the whole URL.")
     elif not keeps_url and (url_problem := outgoing_http.check_url(url, settings.WEBHOOK_NETWORKS)):
-        validator.add_error("url", url_problem, "Enter an https URL that is reachable from the internet.")
+        fix = "Enter a public https URL, or ask the operator to add the receiver's network to WEBHOOK_NETWORKS."
+        validator.add_error("url", url_problem, fix)
     if not fields["kinds"]:
         validator.add_error("kinds", "is empty", "Choose at least one event.")
     validator.raise_if_invalid()
