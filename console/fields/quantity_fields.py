@@ -21,8 +21,9 @@ _STORED_FORMATS = {
 def parse_value(quantity: Quantity, typed: str) -> int | str:
     """Return the value, or the text itself if it is invalid. The record then refuses that text."""
     text = typed.strip()
-    if _STORED_FORMATS[quantity.measure].fullmatch(text):
-        return int(text) if quantity.measure == "whole" else text
+    number = text.removesuffix(quantity.unit).rstrip()
+    if _STORED_FORMATS[quantity.measure].fullmatch(number):
+        return int(number) if quantity.measure == "whole" else number
     try:
         parsed = quantity.read(text)
     except UnclearQuantity:

@@ -51,8 +51,11 @@ class Quantity:
         ambiguous.
         """
         text = " ".join(text.split())
+        if len(text) > MAX_LENGTH:
+            return None
+        text = self._remove_own_unit(text)
         # Normalizing would turn 10⁶ into 106.
-        if len(text) > MAX_LENGTH or any(sign.isnumeric() and not sign.isdecimal() for sign in text):
+        if any(sign.isnumeric() and not sign.isdecimal() for sign in text):
             return None
         text = unicodedata.normalize("NFKC", text)
         if self.can_be_none and _NONE.fullmatch(text):
@@ -88,6 +91,15 @@ class Quantity:
                 return None
             values.append(value)
         return values[::-1]
+
+    def _remove_own_unit(self, text: str) -> str:
+        """Remove a unit such as `KB` from the end. Case matters, because `Mb` is not `MB`."""
+        # The readers of times, rates and percentages need the unit, because they convert others to it.
+        is_converted = self.measure != "decimal" and self.unit in (*SECONDS, *PERIODS, "%")
+        if not self.unit or is_converted:
+            return text
+        match = re.fullmatch(rf"(.*[0-9 ]){re.escape(self.unit)}", strip_qualifiers(text))
+        return match[1].strip() if match else text
 
     def _split_grouped_digits(self, text: str) -> list[str]:
         """Split text such as `500,502,503` or `500 502` if it can only be several values of this field, and not one
@@ -187,7 +199,7 @@ def get_quantity(name: str, info: FieldInfo) -> Quantity | None:
     if kind == Percent:
         return Quantity("percent", "%", 0, 100)
     if kind == Decimal:
-        return Quantity("decimal", highest=MAX_VALUES.get(name))
+        return Quantity("decimal", get_unit(name, info), highest=MAX_VALUES.get(name))
     if int not in (kind, *get_args(kind)[:1]):
         return None
     limits = [
