@@ -1,5 +1,6 @@
 """Reading, writing and hashing of design records."""
 
+import hashlib
 import json
 
 import pytest
@@ -24,6 +25,12 @@ def test_an_empty_document_is_a_record_with_everything_unstated() -> None:
 def test_empty_values_hash_like_missing_values() -> None:
     record = documents.parse({"overview": {"project": "", "type": None, "purpose": " \n"}, "parties": []})
     assert documents.hash_content(record) == documents.hash_content(DesignRecord())
+
+
+def test_a_new_field_leaves_old_hashes_unchanged() -> None:
+    stored = b'{"overview":{"project":"A"},"sla":{"rto":"PT1H"}}'
+    record = documents.parse(json.loads(stored))
+    assert documents.hash_content(record) == hashlib.sha256(stored).hexdigest()
 
 
 def test_canonical_bytes_are_sorted_dense_utf8() -> None:

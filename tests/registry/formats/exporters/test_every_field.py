@@ -1,4 +1,4 @@
-"""Markdown, Word and PDF show every field of a record. The fields are found by reflection."""
+"""Markdown, Word and PDF show every field of a record, and Markdown is read back. Reflection finds the fields."""
 
 import json
 import re
@@ -14,6 +14,7 @@ from registry.design.record.base import Part, holds_parts
 from registry.formats.exporters.flow import build_flow
 from registry.formats.exporters.printing.blocks import join_runs
 from registry.formats.exporters.printing.document import build_document
+from registry.formats.importers import read
 from tests.registry.design.rules.test_template import REST, edit
 
 from .samples import COVER, export
@@ -91,6 +92,12 @@ def test_document_shows_a_change_of_each_field(name: str) -> None:
                 is_shown[pointer] = after.count(expected) > before.count(expected) if expected else after != before
     assert len(is_shown) > 250
     assert [pointer for pointer in is_shown if not is_shown[pointer]] == []
+
+
+def test_every_field_survives_markdown_export_and_import() -> None:
+    imported = read(export("markdown", FULL), "a.md")
+    assert imported.left_out == (), "template.py has no line for this label, or its parser refuses the value"
+    assert imported.document == documents.dump(FULL)
 
 
 @pytest.mark.programs
