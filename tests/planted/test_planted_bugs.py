@@ -150,19 +150,19 @@ BUGS = {
     "an attempt that is committed after it was sent": Bug(
         "registry/dead_letters/redrives/sending.py",
         """\
-                claims = claim(lease, resends=resends)
-                if not claims:
-                    break
-                results = _send_all(clients, claims, lease)
+            claims = claim(lease, resends=resends)
+            if not claims:
+                break
+            results = _send_all(clients, claims, lease)
 """,
         """\
-                from django.db import transaction
+            from django.db import transaction
 
-                with transaction.atomic():
-                    claims = claim(lease, resends=resends)
-                    results = _send_all(clients, claims, lease)
-                if not claims:
-                    break
+            with transaction.atomic():
+                claims = claim(lease, resends=resends)
+                results = _send_all(clients, claims, lease)
+            if not claims:
+                break
 """,
         (f"{REDRIVES}/test_crash_points.py::test_crash_before_sending_follows_the_unknown_policy[hold]",),
     ),
