@@ -10,7 +10,7 @@ from registry.services.background import heartbeats, queues
 
 WAITING_AFTER_S = 0.5
 """A task that calls another server is taken to be waiting for it after this time."""
-MAX_STAND_INS = 20
+MAX_STAND_INS = 32
 UNNEEDED_AFTER_S = 30.0
 
 
