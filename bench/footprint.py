@@ -26,6 +26,8 @@ from server.places import PROJECT, VENV
 RELEASED = "ced437a"
 SETTLES_WITHIN_S = 25
 """The time after the first answer in which the worker and the demo's services start."""
+IS_IDLE_AFTER_S = 60
+"""By then the worker has removed the processes that it added for its first, slow tasks."""
 BASE = "/integrations/orders-to-payments"
 PAGES = ("/", "/integrations/", f"{BASE}/", f"{BASE}/design/", f"{BASE}/live/", "/landscape/", "/dead-letters/")
 EXPORTS = ("markdown", "docx", "pdf")
@@ -102,7 +104,7 @@ def measure_installation(code: Path) -> Figures:
         wait_for(port)
         for _ in range(10):  # so that every web process has loaded the console
             call(port, "/sign-in/", {})
-        time.sleep(SETTLES_WITHIN_S)
+        time.sleep(IS_IDLE_AFTER_S)
         idle = measure_megabytes(roots)
         work(port, headers)
         used = measure_megabytes(roots)
@@ -136,7 +138,8 @@ def main() -> int:
 
 `python -m bench.footprint --write`, {datetime.now(UTC):%F}, on {machine.describe()}.
 Processor time and memory (PSS) of all processes, with PostgreSQL and Valkey. The installation is `serve`, `worker` and
-`beat` with their defaults and the demo's data. Its work is {VISITS * len(PAGES)} pages, \
+`beat` with their defaults and the demo's data, a minute after its start.
+Its work is {VISITS * len(PAGES)} pages, \
 {VISITS // 10 * len(EXPORTS)} exports as Markdown, Word and PDF, and {VISITS // 10} imports of Word files.
 
 | | {options.commit} | this version | ratio |
