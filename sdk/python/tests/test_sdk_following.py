@@ -319,7 +319,7 @@ def test_an_override_forces_the_breaker_at_once(registry: Registry, connect: Con
 
 def is_listening(integration: Integration) -> bool:
     """Return whether the SDK is connected to the stream, and has requested the settings it may have missed."""
-    sdk: Registry = integration.registry
+    sdk: Sdk = integration.registry
     return sdk._reconnection.is_connected and 20 < integration._follower._cadence.due_at - sdk._clock() < 100
 
 

@@ -1,6 +1,7 @@
 """The editor reads a number with a unit back as the document displays it."""
 
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 from pydantic import ValidationError, create_model
@@ -17,7 +18,7 @@ LISTS = ((1,), (1_500,), (100, 200), (1, 500), (500, 1_000, 2_048))
 
 
 def list_fields_with_units(part):
-    fields = {}
+    fields: dict[str, Any] = {}
     for spec in get_specs(part):
         if spec.part:
             fields |= list_fields_with_units(spec.part)
@@ -39,8 +40,11 @@ def list_valid_values(part, name):
 
 def list_misread_texts(part, spec):
     misread = []
+    names: Any = None
     for stored in list_valid_values(part, spec.name):
-        displayed = format_value(SimpleNamespace(spec=spec, stored=stored), None)
+        node: Any = SimpleNamespace(spec=spec, stored=stored)
+        displayed = format_value(node, names)
+        parsed: object
         if spec.is_list:
             parsed = tuple(quantity_fields.parse_values(spec.quantity, displayed))
         else:

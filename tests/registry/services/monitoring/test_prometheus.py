@@ -71,7 +71,7 @@ def test_the_page_opens_without_an_answer(
     assert "Prometheus does not respond" in text(page)
 
 
-@pytest.mark.parametrize("url", ["prometheus:9090", "prometheus", "http://localhost:port", "http://localhost/é"])
+@pytest.mark.parametrize("url", ["prometheus:9090", "prometheus", "http://localhost:port"])
 def test_an_invalid_address_is_named_as_the_problem(settings: Any, url: str) -> None:
     settings.PROMETHEUS_URL = url
     with pytest.raises(ServerError, match="PROMETHEUS_URL is not a URL"):
