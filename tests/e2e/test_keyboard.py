@@ -61,12 +61,12 @@ def test_palette_opens_pages_and_runs_page_actions(visit):
 
 def test_chart_is_keyboard_readable_and_palette_works_without_waiting(visit):
     page = visit("ops")
-    page.goto("/")
+    page.goto("/problems/?source=dead-letters")
     press(page, "j", "Enter")
     page.get_by_role("link", name=re.compile("UnknownTenantException")).first.click()
     page.wait_for_url(re.compile("/causes/"))
     page.locator(".chart").focus()
     press(page, "End", "ArrowLeft")
     expect(page.locator(".chart-value")).to_have_text(page.locator(".chart title").all_text_contents()[-2])
-    press(page, "Control+k", *"retry", "Enter")
+    press(page, "Control+k", *"redrive", "Enter")
     expect(page).to_have_url(re.compile("/redrive/"))

@@ -233,7 +233,7 @@ def test_error_table_action_is_logged_and_in_the_verdict(
 def test_callers_shorter_timeout_applies(call: Call, make_integration: Obeying, provider: Provider) -> None:
     provider.default_reply = Reply(after_s=0.4)
     with pytest.raises(httpx.ReadTimeout):
-        call(make_integration(retry={"max_retries": 0}), "GET", timeout=0.1)
+        call(make_integration(retry={"max_retries": 0}), "GET", timeout=httpx.Timeout(5, read=0.1))
 
 
 def test_existing_clients_follow_a_new_address(

@@ -97,7 +97,8 @@ def test_too_many_connections_are_a_problem(monkeypatch):
 
 
 @pytest.mark.slow
-def test_the_deployment_check_prints_every_check():
+def test_the_deployment_check_prints_every_check(monkeypatch):
+    monkeypatch.delenv("DJANGO_ALLOW_ASYNC_UNSAFE", raising=False)  # The tests with a browser set it.
     cache.set(heartbeats.BEAT, time.time() - 310)
     output = io.StringIO()
     call_command("check", "--deploy", stdout=output, stderr=io.StringIO())
