@@ -76,6 +76,7 @@ def drive(broker_id: int) -> int:
     """Ask one broker about sent messages, and continue its redrives. Return the number of messages sent."""
     restore_detection.pause_if_restored()
     watching.check_destinations(broker_id)
+    decide_results()
     due = _select_due().filter(source__broker=broker_id).order_by(F("next_send_at").asc(nulls_first=True))
     deadline = time.monotonic() + MAX_RUN_S
     sent_count = 0
