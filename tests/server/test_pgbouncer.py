@@ -48,7 +48,7 @@ def test_pages_live_settings_and_the_trail_work_behind_pgbouncer(tmp_path, poole
         site.start_web()
         wait_until(lambda: is_up(site))
         ready = httpx.get(f"{site.url}/healthz/ready", timeout=30)
-            assert {ready.json()["checks"][name] for name in ("postgresql", "migrations", "pool", "valkey")} == {"ok"}
+        assert {ready.json()["checks"][name] for name in ("postgresql", "migrations", "pool", "valkey")} == {"ok"}
         response = httpx.get(
             f"{site.url}/api/v1/settings/{approved.slug}", headers={"Authorization": f"Bearer {token}"}
         )
