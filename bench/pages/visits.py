@@ -59,7 +59,6 @@ def list_visits() -> list[Visit]:
         Visit("search, a hash", _build_hash_search_url),
         Visit("search, as one types", _lazy_url("search", q="ord"), part="jump-found"),
         Visit("problems", _lazy_url("problems")),
-        Visit("self-check", _lazy_url("self-check")),
         Visit("problems, instances", _lazy_url("problems", source="instances")),
         Visit("overview", _lazy_url("integration", full_slug)),
         Visit("document", _lazy_url("design", full_slug)),
