@@ -7,7 +7,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 import httpx
 
@@ -26,17 +26,13 @@ from .settings import Contract, Settings, Topic, Tracing
 from .stats import Stats
 from .transport import AsyncPolicyTransport, PolicyTransport
 
+if TYPE_CHECKING:
+    # Never imported when a program runs. Type checkers need it, because `Integration.registry` is public.
+    from .registry import Registry
+
 MOST_RESOLVED, MAX_RESOLVED_PER_REQUEST, DIGITS = 10_000, 1_000, 15
 
 log = logging.getLogger("integration_registry")
-
-
-class Owner(Protocol):
-    """What an integration needs of its `Registry`."""
-
-    def start(self) -> object: ...
-
-    def report_soon(self) -> None: ...
 
 
 class Outlet:
@@ -101,10 +97,10 @@ class Outlet:
 class Integration:
     """One integration with its current settings."""
 
-    def __init__(self, registry: Owner, follower: Follower, listeners: Listeners, clock: Callable[[], float]) -> None:
-        self.registry: Any = registry
-        """The `Registry`, whose module imports this one."""
-        self.name, self.listeners = follower.integration, listeners
+    def __init__(
+        self, registry: "Registry", follower: Follower, listeners: Listeners, clock: Callable[[], float]
+    ) -> None:
+        self.registry, self.name, self.listeners = registry, follower.integration, listeners
         self._follower, self._clock = follower, clock
         self._outlets: dict[str, Outlet] = {}
         self._lock = threading.Lock()
