@@ -26,6 +26,21 @@ def test_pages_and_api_return_503_with_retry_after(database_is_away, address):
         assert response.json()["type"] == "/api/problems/not-ready"
 
 
+@pytest.mark.parametrize("session", ["", "x" * 32], ids=["signed out", "signed in"])
+@pytest.mark.parametrize(
+    "address", ["/manual/", "/manual/operate/troubleshooting/", "/manual/search/?words=503", "/manual/operate/size.md"]
+)
+def test_the_manual_stays_readable_and_signs_nobody_out(database_is_away, address, session):
+    client = Client(raise_request_exception=False)
+    if session:
+        client.cookies["registry_session"] = session
+
+    response = client.get(address, follow=True)
+
+    assert response.status_code == 200
+    assert "registry_session" not in response.cookies
+
+
 def test_other_database_errors_return_500(db, monkeypatch):
     def run_invalid_query(*_):
         with connection.cursor() as cursor:
