@@ -49,6 +49,7 @@ def test_sdk_applies_every_event_once_under_kills(errand: ConsumerConfig) -> Non
 
 def test_template_recipe_duplicates_effects_under_kills(errand: ConsumerConfig) -> None:
     effects = count_effects_under_kills(replace(errand, recipe="template"))
+    print(f"{sum(count > 1 for count in effects.values())} of {EVENTS} events took effect more than once.")
     assert set(effects) == {f"evt-{number}" for number in range(EVENTS)}
     assert max(effects.values()) >= 2
 
