@@ -144,8 +144,6 @@ CACHES = {
         "KEY_PREFIX": "registry",
         "OPTIONS": {"socket_connect_timeout": 2, "socket_timeout": 2},
     },
-    # In each process, so that an upgrade never shows what older templates have rendered.
-    "template_fragments": {"BACKEND": "django.core.cache.backends.locmem.LocMemCache", "OPTIONS": {"MAX_ENTRIES": 50}},
 }
 
 IS_DEMO = not (PRODUCTION or TESTING) and (STATE_DIR / DEMO_ACCESS_FILE).exists()

@@ -6,7 +6,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
-from django.core.cache import caches
 from django.db import connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.test import Client, override_settings
@@ -73,8 +72,6 @@ def _make_opener(visit: Visit, database: BaseDatabaseWrapper) -> Callable[[], tu
     headers = {"HX-Request": "true", "HX-Target": visit.part} if visit.part else {}
 
     def open_page() -> tuple[float, int, int]:
-        if not visit.is_cached:
-            caches["template_fragments"].clear()
         with use_database(database), count_queries(database) as count:
             started = clock()
             response = client.get(address, headers=headers)

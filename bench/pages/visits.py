@@ -26,8 +26,6 @@ class Visit:
     user: str = "ann"
     part: str = ""
     """The ID of the element that htmx would replace with the response. Empty for a full page."""
-    is_cached: bool = False
-    """Whether the page may reuse what was rendered in earlier rounds."""
 
 
 def list_visits() -> list[Visit]:
@@ -63,7 +61,6 @@ def list_visits() -> list[Visit]:
         Visit("overview", _lazy_url("integration", full_slug)),
         Visit("document", _lazy_url("design", full_slug)),
         Visit("document, 42 contracts", _lazy_url("design", records.LARGE)),
-        Visit("document, 42 contracts, again", _lazy_url("design", records.LARGE), is_cached=True),
         Visit("changes", _lazy_url("changes", full_slug)),
         Visit("difference", _build_diff_url),
         Visit("review, open", _lazy_url("review", _make_slug(IN_REVIEW))),
