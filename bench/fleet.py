@@ -117,7 +117,7 @@ def main() -> None:
             measure_followers(site, urls, count, options.each, headers["service"], release) for count in options.fronts
         )
         pages = measure_throughput(
-            "document", lambda _: call(port, "/integrations/orders-to-payments/", headers["browser"]), web.pid
+            "overview", lambda _: call(port, "/integrations/orders-to-payments/", headers["browser"]), web.pid
         )
         print(*site.errors()[:10], sep="\n")
     text = f"""## Many instances

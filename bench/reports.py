@@ -143,6 +143,7 @@ def main() -> None:
     allow_many_connections()
     with deploy() as deployment:
         headers = deployment.fill()
+        deployment.run("manage.py", "collectstatic", "--no-input")
         with serve(deployment, headers["service"]) as site:
             site.measure("small", SMALL_INSTANCES, 10, SMALL_RATE, 200)
             small = site.measure("small", SMALL_INSTANCES, 20, SMALL_RATE, 200)

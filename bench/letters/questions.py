@@ -108,7 +108,7 @@ def list_pages(source: int) -> Iterator[tuple[str, Callable[[], object]]]:
 
 
 def measure(source: int, rounds: int) -> dict[str, Cost]:
-    """Run each query in several rounds, without counting the first. Slow queries only run once."""
+    """Run each query in several rounds, without counting the first. Slow queries are only counted once."""
     costs: dict[str, Cost] = {}
     for name, run_query in itertools.chain(list_queries(source), list_pages(source)):
         cost = costs[name] = Cost()
@@ -117,9 +117,10 @@ def measure(source: int, rounds: int) -> dict[str, Cost]:
                 started = time.perf_counter()
                 run_query()
                 milliseconds = (time.perf_counter() - started) * 1_000
-            if turn or milliseconds > SLOW_MS:
-                cost.times_ms.append(milliseconds)
-                cost.queries.add(count())
+            if not turn:
+                continue
+            cost.times_ms.append(milliseconds)
+            cost.queries.add(count())
             if milliseconds > SLOW_MS:
                 break
     return costs
