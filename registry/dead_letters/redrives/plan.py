@@ -38,20 +38,21 @@ MAX_LISTED = 20
 MAX_REFRESHED_BATCHES = 4
 State = DeadLetter.State
 # Only looks up the last processed message of each ordering key, so that each key is read once, however many messages it
-# has.
+# has. The keys carry their messages' times: PostgreSQL expects few messages, and would join the two in a nested loop.
 _OVERTAKEN = """
-    WITH chosen AS MATERIALIZED ({chosen}),
-    keys AS (SELECT ordering_key, min(died_at) AS first FROM chosen GROUP BY 1),
-    done AS MATERIALIZED (
-        SELECT keys.ordering_key, processed.died_at AS last FROM keys CROSS JOIN LATERAL (
+    WITH keys AS (
+        SELECT ordering_key, min(died_at) AS first, array_agg(died_at) AS times FROM ({chosen}) chosen GROUP BY 1
+    ),
+    overtaken AS (
+        SELECT keys.ordering_key, (SELECT count(*) FROM unnest(keys.times) own WHERE own < processed.died_at) AS letters
+        FROM keys CROSS JOIN LATERAL (
             SELECT died_at FROM registry_deadletter later
             WHERE later.source_id = %s AND later.ordering_key = keys.ordering_key AND later.died_at > keys.first
                 AND later.state = ANY(%s)
             ORDER BY died_at DESC LIMIT 1
         ) processed
     )
-    SELECT count(DISTINCT chosen.ordering_key), count(*), array_agg(DISTINCT chosen.ordering_key)
-    FROM chosen JOIN done USING (ordering_key) WHERE chosen.died_at < done.last
+    SELECT count(*), coalesce(sum(letters), 0)::int, array_agg(ordering_key ORDER BY ordering_key) FROM overtaken
 """
 _DIFFERENCES = """
     SELECT difference, count(*) FROM ({chosen}) chosen, unnest(chosen.differences) difference

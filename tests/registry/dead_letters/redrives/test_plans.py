@@ -1,5 +1,6 @@
 """The plan shows what a redrive would do before it is started."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -250,3 +251,23 @@ def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Per
         plan = make_plan(source, Selector(), by=ops_on_call)
     assert (plan.total, plan.not_sent) == (3_001, 3_001)
     assert len(many) == len(few) <= 20
+
+
+@pytest.mark.slow
+def test_plan_never_compares_each_message_with_each_key(source: DeadLetterSource, ops_on_call: Person) -> None:
+    """PostgreSQL can't estimate how many messages have a destination, so it would choose a nested loop for a join."""
+    now, keys = timezone.now(), [f"order-{number:02}" for number in range(20)]
+    for key in keys:
+        for hours_ago, state in ((4, "open"), (3, "open"), (2, "resolved"), (1, "open")):
+            letter = factories.create_letter(source, key=key.encode(), died_at=now - timedelta(hours=hours_ago))
+            execute_without_triggers(f"UPDATE registry_deadletter SET state = '{state}' WHERE id = {letter.pk}")
+
+    with CaptureQueriesContext(connection) as captured:
+        plan = make_plan(source, Selector(), by=ops_on_call)
+
+    assert plan.overtaken == Overtaken(20, 40, tuple(keys[:5]))
+    with connection.cursor() as cursor:
+        for statement in [query["sql"] for query in captured if "registry_deadletter" in query["sql"]]:
+            cursor.execute(f"EXPLAIN ANALYZE {statement}")
+            discarded = re.findall(r"Rows Removed by Join Filter: (\d+)", str(cursor.fetchall()))
+            assert sum(map(int, discarded)) <= plan.total, statement
