@@ -25,7 +25,7 @@ def list_public_members(sdk):
 
 def list_names(class_node):
     names = [node.name for node in class_node.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
-    names += [node.target.id for node in class_node.body if isinstance(node, ast.AnnAssign)]
+    names += [ast.unparse(node.target) for node in class_node.body if isinstance(node, ast.AnnAssign)]
     attributes = [node for node in ast.walk(class_node) if isinstance(node, ast.Attribute)]
     assigned = [node for node in attributes if isinstance(node.ctx, ast.Store)]
     return names + [node.attr for node in assigned if ast.unparse(node.value) == "self"]
