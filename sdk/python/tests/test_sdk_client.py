@@ -69,17 +69,18 @@ def test_an_unsafe_call_without_a_key_is_sent_once(call: Call, make_integration:
 
 
 def test_read_timeout_is_retried(call: Call, make_integration: Obeying, provider: Provider) -> None:
-    integration = make_integration(timeouts={"read_ms": 100})
-    provider.will(Reply(after_s=0.5), 200)
+    integration = make_integration(timeouts={"read_ms": 600})
+    provider.will(Reply(after_s=5), 200)
     assert call(integration, "GET").status_code == 200
     assert len(provider.seen) == 2
 
 
 def test_a_body_that_drips_ends_with_the_attempt(call: Call, make_integration: Obeying, provider: Provider) -> None:
-    integration = make_integration(retry={"max_retries": 1, "attempt_timeout_ms": 200}, timeouts={"read_ms": 150})
+    integration = make_integration(retry={"max_retries": 1, "attempt_timeout_ms": 600}, timeouts={"read_ms": 500})
     provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)
     with pytest.raises(httpx.ReadTimeout):
         call(integration, "GET")
+    wait_until(lambda: len(provider.seen) >= 2)
     assert len(provider.seen) == 2
 
 
@@ -101,7 +102,7 @@ def test_total_time_ends_all_attempts(call: Call, make_integration: Obeying, pro
 
 
 def test_a_streamed_body_ends_with_the_total_time(make_integration: Obeying, provider: Provider) -> None:
-    integration = make_integration(timeouts={"total_ms": 400})
+    integration = make_integration(timeouts={"total_ms": 800})
     provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)
     with integration.http("payments-api") as client, client.stream("GET", "/") as response, pytest.raises(OutOfTime):
         response.read()
@@ -231,7 +232,7 @@ def test_error_table_action_is_logged_and_in_the_verdict(
 
 
 def test_callers_shorter_timeout_applies(call: Call, make_integration: Obeying, provider: Provider) -> None:
-    provider.default_reply = Reply(after_s=0.4)
+    provider.default_reply = Reply(after_s=1)
     with pytest.raises(httpx.ReadTimeout):
         call(make_integration(retry={"max_retries": 0}), "GET", timeout=httpx.Timeout(5, read=0.1))
 

@@ -269,15 +269,16 @@ def test_reconnecting_sends_a_conditional_request(registry: Registry, connect: C
     assert registry.asked[-1][1:] == (release.etag, 304)
 
 
-def test_breakers_and_counts_are_reported_as_they_change(registry: Registry, connect: Connect) -> None:
+def test_an_open_breaker_is_reported_at_once_and_counts_at_the_end(registry: Registry, connect: Connect) -> None:
     registry.publish(1, endpoint="http://127.0.0.1:1", circuit_breaker={"minimum_calls": 3}, retry={"max_retries": 2})
     integration = connect(instance="orders-1").integration(INTEGRATION)
     with integration.http("payments-api") as client:
         with pytest.raises(Exception, match="refused"):
             client.get("/")
+        wait_until(lambda: get_last_report(registry)["breakers"].get("payments-api", {}).get("state") == "open")
         with pytest.raises(Exception, match="circuit breaker is open"):
             client.get("/")
-    wait_until(lambda: get_last_report(registry)["breakers"].get("payments-api", {}).get("state") == "open")
+    integration.registry.close()  # a rejected call causes no report of its own
     [last] = registry.reports[-1:]
     assert last["instance"] == "orders-1" and last["sdk"].startswith("integration-registry-sdk-python/")
     assert get_last_report(registry)["counters"]["payments-api"] == {

@@ -39,7 +39,7 @@ RECORD: dict[str, Any] = {
                 },
                 {"name": "get-payment", "method": "GET", "path": "/payments/{paymentId}", "responses": []},
             ],
-            "policy": {"timeouts": {"read_ms": 200}, "retry": {"max_retries": 2}},
+            "policy": {"timeouts": {"read_ms": 600}, "retry": {"max_retries": 2}},
         }
     ],
     "events": [{"name": "order.PLACED", "example": '{"id": "evt-1", "type": "com.example.order.placed.v1"}'}],
@@ -85,8 +85,8 @@ def test_each_error_scenario_is_handled_as_the_settings_say(
 ) -> None:
     integration = make_integration(
         endpoint=provider.url,
-        timeouts={"read_ms": 200, "connect_ms": 200, "total_ms": 5_000},
-        retry={"max_retries": 2, "attempt_timeout_ms": 300, "base_delay_ms": 10, "delays_ms": [10, 10]},
+        timeouts={"read_ms": 600, "connect_ms": 600, "total_ms": 5_000},
+        retry={"max_retries": 2, "attempt_timeout_ms": 700, "base_delay_ms": 10, "delays_ms": [10, 10]},
         circuit_breaker={"minimum_calls": 6, "failure_percent": 70},
     )
     tokens = iter(["old", "new"])

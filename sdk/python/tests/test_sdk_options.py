@@ -71,15 +71,15 @@ def test_settings_apply_with_every_client_option(
 
 def test_timeouts_apply_behind_a_proxy(call: Call, make_integration: Obeying, provider: Provider) -> None:
     provider.default_reply = Reply(drip_s=0.05, body=b"x" * 40)
-    integration = make_integration(timeouts={"read_ms": 150, "total_ms": 200}, retry={"max_retries": 0})
+    integration = make_integration(timeouts={"read_ms": 500, "total_ms": 600}, retry={"max_retries": 0})
     with pytest.raises(httpx.ReadTimeout):
         call(integration, "GET", options={"proxy": provider.url})
 
 
 def test_a_shorter_timeout_of_the_client_counts(call: Call, make_integration: Obeying, provider: Provider) -> None:
-    provider.default_reply = Reply(after_s=0.4)
+    provider.default_reply = Reply(after_s=1.5)
     with pytest.raises(httpx.ReadTimeout):
-        call(make_integration(retry={"max_retries": 0}), "GET", options={"timeout": 0.1})
+        call(make_integration(retry={"max_retries": 0}), "GET", options={"timeout": 0.5})
 
 
 @pytest.mark.parametrize("how", ["a context", "files"])

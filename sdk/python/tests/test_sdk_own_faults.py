@@ -93,8 +93,8 @@ def test_the_wait_for_a_connection_counts_only_against_the_total_time(provider, 
 @with_each_library
 def test_calls_whose_time_ends_in_the_queue_open_no_breaker(provider, call_together):
     provider.default_reply = Reply(after_s=0.1)
-    integration = open_integration(provider, timeouts={"total_ms": 550})
-    failures = [outcome for outcome in call_together(integration, 12) if outcome != 200]
+    integration = open_integration(provider, timeouts={"total_ms": 1_050})
+    failures = [outcome for outcome in call_together(integration, 16) if outcome != 200]
     assert failures and all(isinstance(failure, TIMEOUTS[call_together]) for failure in failures)
     assert read_breaker(integration) == "closed"
 

@@ -18,7 +18,7 @@ from conftest import (
     poll_now,
     wait_until,
 )
-from integration_registry import NoSettings
+from integration_registry import Integration, NoSettings
 from integration_registry import Registry as Sdk
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import INTEGRATION, TOKEN, Registry, compressing
@@ -30,6 +30,12 @@ EDGES: dict[str, Callable[[str], str]] = {
     "Apache marks it": lambda etag: f'{etag[:-1]}-gzip"',
     "nginx weakens it": lambda etag: f"W/{etag}",
 }
+
+
+def wait_for_problem(sdk: Sdk) -> Integration:
+    integration = sdk.integration(INTEGRATION, wait_s=0)
+    wait_until(lambda: integration.problem)
+    return integration
 
 
 @pytest.mark.parametrize("always", [False, True])
@@ -121,7 +127,7 @@ def test_failing_token_function_is_reported_without_its_message(registry: Regist
         raise RuntimeError(f"vault said {SECRET}")
 
     with Sdk(registry.url, fetch, report=False) as sdk, pytest.raises(NoSettings, match="RuntimeError") as caught:
-        _ = sdk.integration(INTEGRATION, wait_s=0.1).settings
+        _ = wait_for_problem(sdk).settings
     assert SECRET not in str(caught.value)
 
 
@@ -188,23 +194,29 @@ def test_startup_does_not_wait_with_defaults_or_a_refused_token(registry: Regist
 # --- proxies and certificates ------------------------------------------------------------------------------------
 
 
-def test_the_registry_is_reached_through_a_companys_proxy(
-    registry: Registry, provider: Provider, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The provider acts as the proxy. It receives absolute URLs, and refuses all requests."""
+@pytest.fixture
+def proxy(provider: Provider, monkeypatch: pytest.MonkeyPatch) -> Provider:
+    """The proxy that the environment names. It receives absolute URLs, and refuses all requests."""
     provider.default_reply = Reply(500)
     monkeypatch.setenv("HTTP_PROXY", provider.url)
     monkeypatch.setenv("NO_PROXY", "")
-    for options in ({"proxy": provider.url}, {"trust_env": True}):
-        provider.seen.clear()
-        with Sdk(registry.url, "t", report=False, **options) as sdk:
-            sdk.integration(INTEGRATION, wait_s=0)
-            wait_until(lambda: provider.seen)
-        assert provider.seen[0].path.startswith(registry.url)
-    provider.seen.clear()
-    with Sdk(registry.url, "t", report=False) as sdk:
-        sdk.integration(INTEGRATION)
-    assert not provider.seen, "the environment counts where it is asked for"
+    return provider
+
+
+@pytest.mark.parametrize("option", ["proxy", "trust_env"])
+def test_the_registry_is_reached_through_a_companys_proxy(registry: Registry, proxy: Provider, option: str) -> None:
+    values: dict[str, Any] = {"proxy": proxy.url, "trust_env": True}
+    with Sdk(registry.url, TOKEN, report=False, **{option: values[option]}) as sdk:
+        sdk.integration(INTEGRATION, wait_s=0)
+        wait_until(lambda: proxy.seen)
+    assert proxy.seen[0].path.startswith(registry.url)
+
+
+def test_the_environments_proxy_is_not_used_unasked(registry: Registry, proxy: Provider) -> None:
+    registry.publish(1)
+    with Sdk(registry.url, TOKEN, report=False) as sdk:
+        assert sdk.integration(INTEGRATION, wait_s=15).settings.release == 1
+    assert proxy.seen == []
 
 
 def test_private_ca_and_client_certificate_work_for_the_registry(tmp_path: Path) -> None:
@@ -216,7 +228,7 @@ def test_private_ca_and_client_certificate_work_for_the_registry(tmp_path: Path)
         with Sdk(url, TOKEN, report=False, verify=authority, cert=authority) as sdk:
             assert sdk.integration(INTEGRATION).settings.release == 1
         with Sdk(url, TOKEN, report=False) as sdk, pytest.raises(NoSettings, match="CERTIFICATE_VERIFY_FAILED"):
-            _ = sdk.integration(INTEGRATION, wait_s=0.2).settings
+            _ = wait_for_problem(sdk).settings
     with pytest.raises(FileNotFoundError, match="nowhere"):
         Sdk(url, TOKEN, verify="nowhere.pem")
 

@@ -17,16 +17,19 @@ import pytest
 import requests
 import responses
 import urllib3
+from conftest import wait_until
 from integration_registry import OfflineRegistry, for_aiohttp, for_grpc
 from integration_registry.for_requests import LiveSession
 from requests.auth import HTTPDigestAuth
 from sdk_contract.serving import Serving
 
 BYTES = bytes(range(256)) * 100
-SHORT_S = 0.25
+SHORT_S = 0.5
+LONG_S = 2
 ADDED = ("x-request-id", "traceparent")
 WIDENED_ERRORS = (requests.exceptions.ChunkedEncodingError, TimeoutError)
 """The SDK raises subclasses of these, which handlers written for older versions catch too."""
+TIMEOUT_ERRORS = (TimeoutError, requests.Timeout, httpx.TimeoutException)
 MULTIPART = {"Content-Type": "multipart/form-data; boundary=b"}
 
 
@@ -59,10 +62,10 @@ class Recorder(Serving):
                 request.close_connection = True
             case "half" | "stalled" as name:
                 request.send(200, b"a", {"Content-Length": "2"})
-                time.sleep(1 if name == "stalled" else 0)
+                time.sleep(LONG_S if name == "stalled" else 0)
                 request.close_connection = True
             case "silent":
-                time.sleep(1)
+                time.sleep(LONG_S)
             case _:
                 request.send(404, b"gone")
 
@@ -92,6 +95,8 @@ def compare(recorder, call_plain, call_live):
             outcome = call()
         except (OSError, ValueError, httpx.HTTPError, aiohttp.ClientError) as error:
             outcome = type(error)
+            if isinstance(error, TIMEOUT_ERRORS):  # the recorder may not have read the request yet
+                wait_until(lambda: recorder.requests)
         outcomes.append((outcome, recorder.requests))
     (plain_outcome, plain_requests), (live_outcome, live_requests) = outcomes
     assert live_requests == plain_requests
@@ -314,7 +319,7 @@ def grpc_address():
         context.set_trailing_metadata([("last-bin", b"\xff")])
         if request == b"fail":
             context.abort(grpc.StatusCode.NOT_FOUND, "gone")
-        time.sleep(1 if request == b"slow" else 0)
+        time.sleep(LONG_S if request == b"slow" else 0)
         return repr([request, *(pair for pair in context.invocation_metadata() if pair.key not in ADDED)]).encode()
 
     server = grpc.server(ThreadPoolExecutor(20))
