@@ -1,4 +1,4 @@
-"""Adds the logs of a failed test's own processes to its report."""
+"""Adds to the report of a failed test: the logs of its own processes, and the values in a helper's assertion."""
 
 from pathlib import Path
 
@@ -7,6 +7,8 @@ import pytest
 MAX_LOGS = 6
 MAX_LINES = 30
 MAX_LINE_LENGTH = 4_000
+
+pytest.register_assert_rewrite("tests")
 
 
 @pytest.hookimpl(wrapper=True)

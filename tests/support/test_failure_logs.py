@@ -1,5 +1,8 @@
-"""The report of a failed test shows what its processes have logged."""
+"""The report of a failed test shows what its processes have logged, and why a helper's assertion failed."""
 
+import pytest
+
+from tests.image.manual import read_commands
 from tests.support.failure_logs import MAX_LINES, list_logs, read_excerpt
 
 
@@ -9,3 +12,10 @@ def test_an_early_error_is_shown_with_the_end_of_a_long_log(tmp_path):
     (tmp_path / "site.log").write_text("\n".join(lines))
     [log] = list_logs(tmp_path)
     assert read_excerpt(log).splitlines() == [lines[1], *lines[-MAX_LINES:]]
+
+
+def test_a_failed_assertion_of_a_helper_shows_its_value(tmp_path):
+    page = tmp_path / "page.md"
+    page.write_text("# No commands\nOnly text.\n")
+    with pytest.raises(AssertionError, match=r"assert \[\]"):
+        read_commands(page, "No commands")
