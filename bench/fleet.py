@@ -20,7 +20,7 @@ from bench.live.followers import run_process
 from bench.live.reads import read_processor_seconds
 from server.front.__main__ import allow_many_connections
 from server.launching.embedded import Postgres, find_postgres_bin
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from server.launching.unprivileged import create_private_folder, wrap_unprivileged
 
 ROUNDS, IDLE_S, REQUESTS = 4, 15, 400

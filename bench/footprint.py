@@ -19,7 +19,8 @@ from urllib.request import ProxyHandler, Request, build_opener
 from bench import machine, performance
 from bench.deployment import INTEGRATION, Deployment, Headers, call, deploy, end, find_python, wait_for
 from bench.processes import measure_megabytes, measure_seconds
-from server.launching.processes import Process, find_free_port, spawn
+from server.launching.ports import find_free_port
+from server.launching.processes import Process, spawn
 from server.launching.programs import ensure_programs, ensure_prometheus
 from server.places import PROJECT, VENV
 

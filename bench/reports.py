@@ -19,7 +19,7 @@ import uvloop
 from bench import machine, performance
 from bench.deployment import Deployment, Headers, UnexpectedResponse, call, deploy, end, wait_for
 from server.front.__main__ import allow_many_connections
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 
 INTERVAL_S = 30
 SMALL_INSTANCES, SMALL_RATE = 1_000, 167

@@ -14,7 +14,7 @@ from integration_registry import LimitReached, Registry
 
 from bench import machine, performance
 from bench.deployment import INTEGRATION, call, deploy, wait_for
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 
 INSTANCES, LIMIT, OVERLOAD = 20, 1_200, 3
 SETTLED_S, RESTARTS_FROM_S, RESTART_EVERY_S, SECONDS = 70, 30, 5, 170

@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 from bench import machine, performance
 from bench.pages.against_release import RELEASED, start_visitors
 from bench.processes import measure_seconds
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 
 METRIC = "http_client_request_duration_seconds"
 LIMITS = ("0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "+Inf")

@@ -29,7 +29,8 @@ from bench.deployment import (
     end,
     wait_for,
 )
-from server.launching.processes import find_free_port, spawn
+from server.launching.ports import find_free_port
+from server.launching.processes import spawn
 from server.places import PROJECT
 
 RELEASED = "932f9f5"

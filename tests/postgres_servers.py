@@ -1,19 +1,13 @@
 """Runs a PostgreSQL server of any version on loopback, for tests of installations."""
 
 import os
-import socket
 import subprocess
 import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
+from server.launching.ports import find_free_port
 from server.launching.unprivileged import create_private_folder, wrap_unprivileged
-
-
-def find_free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def start_postgres(programs, home, port, superuser, password):

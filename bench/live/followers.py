@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bench.live.reads import LOAD_CORE, SERVER_CORE, pin_to_core
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 
 HERE = Path(__file__).parent

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from bench.live.http_client import fetch
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 
 SERVER_CORE, LOAD_CORE = 0, 1

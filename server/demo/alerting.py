@@ -18,7 +18,8 @@ from urllib.parse import quote, unquote
 import yaml
 
 from server.launching.embedded import build_server_environment
-from server.launching.processes import Process, find_free_port, spawn, start_until_ready, stop
+from server.launching.ports import find_free_port
+from server.launching.processes import Process, spawn, start_until_ready, stop
 from server.supervise import is_responding
 
 INTERVAL = "2s"

@@ -12,7 +12,8 @@ from prometheus_client import start_http_server
 
 from server.demo.alerting import start_server
 from server.demo.plain_callers import METRICS
-from server.launching.processes import Process, StartError, find_free_port, stop, wrap_to_exit_with_parent
+from server.launching.ports import find_free_port
+from server.launching.processes import Process, StartError, stop, wrap_to_exit_with_parent
 from server.places import PROJECT, get_servers_folder, get_state_folder
 
 FOLDER = get_servers_folder().with_name("prometheus")

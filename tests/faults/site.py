@@ -13,7 +13,8 @@ import httpx
 from prometheus_client.parser import text_string_to_metric_families
 
 from server.launching.embedded import Postgres
-from server.launching.processes import find_free_port, spawn, stop
+from server.launching.ports import find_free_port
+from server.launching.processes import spawn, stop
 from tests.faults import migrated
 from tests.faults.neighbours.world import wait_until
 from tests.programs import find_program

@@ -22,7 +22,8 @@ from typing import Any
 import pytest
 
 from server.launching.embedded import Postgres, Valkey
-from server.launching.processes import Process, find_free_port, spawn
+from server.launching.ports import find_free_port
+from server.launching.processes import Process, spawn
 from server.places import PROJECT
 from tests.faults import migrated
 from tests.server.front.conftest import Reader, build_request, wait_until

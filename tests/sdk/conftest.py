@@ -3,7 +3,6 @@
 import copy
 import os
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -24,6 +23,7 @@ from registry.models import Environment, Integration, Person, Release, Revision,
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
+from server.launching.ports import find_free_port
 from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from tests import landscape
 from tests.database import database_url, empty
@@ -128,8 +128,7 @@ def module_change(database: None, failing: Provider) -> Change:
 def registry_url(module_change: Change, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """The URL of a registry with two processes, as in a deployment. None of its code runs in the test process."""
     folder = tmp_path_factory.mktemp("registry")
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = find_free_port()
     environment = os.environ | {
         "DATABASE_URL": database_url(),
         "REDIS_URL": settings.REDIS_URL,

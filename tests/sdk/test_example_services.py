@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import time
@@ -19,6 +18,7 @@ from sdk_contract.serving import Handler
 from registry.models import Environment, Person, System
 from registry.services.accounts import tokens
 from server.demo.runtimes import SMALL_JVM
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change, is_served, wait_until
 from tests.sdk.languages import require_java, require_node, run_command
@@ -108,8 +108,7 @@ def example(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 
 @contextmanager
 def run_service(example: Example, variables: dict[str, str], log: Path) -> Iterator[httpx.Client]:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = str(probe.getsockname()[1])
+    port = str(find_free_port())
     environment = os.environ | variables | {"PORT": port, "UVICORN_PORT": port}
     with (
         log.open("w") as output,

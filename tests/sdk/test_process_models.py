@@ -3,7 +3,6 @@
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -19,6 +18,7 @@ from celery import Celery
 from sdk_contract.provider import Provider
 from sdk_contract.registry import INTEGRATION, TOKEN, Registry
 
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import require_node
@@ -66,8 +66,7 @@ def site(tmp_path: Path) -> Iterator[Site]:
 
 @pytest.mark.parametrize("options", [[], ["--preload"]], ids=["plain", "preloaded"])
 def test_recycled_workers_of_gunicorn_are_counted(site: Site, options: list[str]) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    address = f"127.0.0.1:{find_free_port()}"
     command = [sys.executable, "-m", "gunicorn", "shop:app", "--bind", address, "--max-requests", "3", *options]
     with site.run(*command), httpx.Client(transport=httpx.HTTPTransport(retries=7), timeout=60) as client:
         assert [client.get(f"http://{address}").status_code for _ in range(5)] == [200] * 5

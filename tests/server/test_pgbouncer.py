@@ -9,9 +9,10 @@ import httpx
 import pytest
 
 from registry.services.accounts import tokens
+from server.launching.ports import find_free_port
 from server.launching.unprivileged import drops_to_nobody, wrap_unprivileged
 from tests.database import owner_url
-from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
+from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
 from tests.server.test_web_processes import Site, is_up, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]

@@ -16,7 +16,7 @@ import psycopg
 import pytest
 
 from server.launching.embedded import Postgres
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from server.launching.unprivileged import get_postgres_home
 from server.places import PROJECT
 from tests.faults import migrated

@@ -2,7 +2,6 @@
 
 import os
 import signal
-import socket
 import subprocess
 import sys
 import threading
@@ -14,6 +13,7 @@ from django.conf import settings
 
 from registry.models import Environment, Override
 from registry.services.live import overrides, releases
+from server.launching.ports import find_free_port
 from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from tests.database import database_url
 
@@ -61,8 +61,7 @@ class Site:
 
 @pytest.fixture
 def site(tmp_path):
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = find_free_port()
     new_site = Site(tmp_path, port)
     new_site.start("server.front")
     try:

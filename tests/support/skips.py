@@ -8,6 +8,7 @@ import pytest
 EXPECTED_REASONS = {
     "This page is open to everyone.",
     "RabbitMQ 3 keeps no tables in the headers of a stream.",
+    "This machine assigns lower ports than Linux does by default.",
 }
 """Cases that don't apply. Every other reason names what is missing, and how to install it."""
 

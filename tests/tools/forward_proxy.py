@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests.programs import find_program
 from tests.registry.dead_letters.brokers import servers
 

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import grpc
 
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 
 HANG_S = 1
 

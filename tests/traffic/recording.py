@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 import httpx
 import pytest
 
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests.programs import find_program
 from tests.tools import jars
 from tests.traffic.providers import Provider

@@ -15,7 +15,7 @@ from django.utils import timezone
 
 from registry.formats.monitoring.alertmanager import HEADLINE, SECRETS, TEXT, render_alertmanager
 from registry.models import Measurement
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from server.supervise import is_responding
 from tests import telemetry
 from tests.console.browsing import browse

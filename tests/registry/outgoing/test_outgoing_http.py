@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 
 from registry.outgoing import outgoing_http
+from server.launching.ports import find_free_port
 
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8")]
 
@@ -67,9 +68,7 @@ def test_slow_server_times_out(receiver: str, monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_closed_port_is_a_failure() -> None:
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = find_free_port()
     with pytest.raises(outgoing_http.RequestError, match="ConnectError"):
         post(f"http://127.0.0.1:{port}/")
 

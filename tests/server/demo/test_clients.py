@@ -2,7 +2,6 @@
 
 import os
 import signal
-import socket
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -12,14 +11,13 @@ import pytest
 from sdk_contract.registry import TOKEN, Registry
 
 from server.demo.provider import MODES
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 
 
 @pytest.fixture
 def port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        free_port: int = probe.getsockname()[1]
-    return free_port
+    return find_free_port()
 
 
 @pytest.fixture

@@ -4,7 +4,6 @@ fixed, and redriven messages are reported as processed.
 
 import os
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -28,6 +27,7 @@ from registry.demo.dead_letters import INTEGRATION
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations
+from server.launching.ports import find_free_port
 from server.places import PROJECT
 from tests import landscape, letters
 from tests.registry.dead_letters.redrives import redriving
@@ -64,8 +64,7 @@ def source(approved: Integration, oncall: Person) -> DeadLetterSource:
 @contextmanager
 def run_service(registry_url: str, token: str, cache_dir: Path) -> Iterator[str]:
     """Run the service and yield the URL of its page. At the end it is killed, as if its machine had failed."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = find_free_port()
     command = [
         sys.executable,
         "-m",

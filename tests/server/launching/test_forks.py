@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from server.launching.forks import CAN_FORK
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests.server.test_web_processes import Site, is_up, wait_until
 
 pytestmark = pytest.mark.skipif(not CAN_FORK, reason="only Linux forks")

@@ -3,8 +3,8 @@
 import pytest
 
 from server.launching import programs
+from server.launching.ports import find_free_port
 from server.launching.processes import StartError
-from tests.registry.dead_letters.brokers.servers import find_free_port
 
 
 def test_an_unreachable_channel_is_named_and_leaves_nothing(monkeypatch, tmp_path):

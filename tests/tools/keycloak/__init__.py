@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests.programs import find_program
 
 START_SCRIPT = Path(__file__).parent / "server" / "bin" / "kc.sh"

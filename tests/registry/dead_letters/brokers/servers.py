@@ -22,8 +22,8 @@ from typing import Any
 
 import pytest
 
+from server.launching.ports import find_free_port
 from server.launching.processes import Process, kill_group, read_last_lines, spawn, stop, stop_all
-from server.launching.processes import find_free_port as find_free_port
 from tests import tools
 from tests.programs import skip_without
 
@@ -264,9 +264,9 @@ def run_real_kafka(home: Path, extra_settings: str = "") -> Iterator[tuple[str, 
     settings.write_text((KAFKA_SETTINGS + extra_settings).format(**values))
     format_command = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", str(settings)]
     subprocess.run(build_java_command(*format_command), check=True, capture_output=True, timeout=60)
-    with run_server(
-        build_java_command("kafka.Kafka", str(settings)), home / "kafka.log", is_ready=make_port_check(port)
-    ):
+    command, log = build_java_command("kafka.Kafka", str(settings)), home / "kafka.log"
+    # Kafka opens its ports one after another, and can still fail after the first.
+    with run_server(command, log, is_ready=lambda: "Kafka Server started" in log.read_text(errors="replace")):
         yield f"127.0.0.1:{port}", f"kafka://reader:{password}@127.0.0.1:{guarded}"
 
 

@@ -9,7 +9,8 @@ import redis
 
 from registry.brokers import BrokerBusy, BrokerError, NoSuchPlace, OutgoingMessage, Place, SendStatus, connect
 from server.launching.embedded import find_valkey_server
-from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
+from server.launching.ports import find_free_port
+from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
 from tests.registry.dead_letters.brokers.worlds import wait_until
 
 pytestmark = pytest.mark.brokers

@@ -26,6 +26,7 @@ from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
 from registry.support.errors import Invalid
 from server.launching.embedded import find_valkey_server
+from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld
 from tests.registry.formats.dialects.certificates import Authority
@@ -114,7 +115,7 @@ def assert_sends(broker: Broker) -> None:
 @pytest.fixture(scope="module")
 def kafka(tmp_path_factory: pytest.TempPathFactory, files: Files) -> Iterator[dict[str, str]]:
     """The host and port of each listener."""
-    ports = {"tls": servers.find_free_port(), "oauth": servers.find_free_port()}
+    ports = {"tls": find_free_port(), "oauth": find_free_port()}
     extra_settings = KAFKA_SETTINGS.format(files=files, **ports)
     with servers.run_real_kafka(tmp_path_factory.mktemp("kafka"), extra_settings) as (plain, guarded):
         KafkaWorld(plain).put(Place(plain, "orders"), (b"1", (), None, ""))
@@ -208,7 +209,7 @@ def test_kafka_with_oauth(
 def test_rabbitmq_with_a_private_authority_and_client_certificates(
     check: Check, save: Save, authority: Authority, files: Files, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    port = servers.find_free_port()
+    port = find_free_port()
     server = servers.RabbitMQ(tmp_path)
     server.home.mkdir(exist_ok=True)
     trusted, certificate = (
@@ -246,7 +247,7 @@ def test_nats_with_a_private_authority_and_client_certificates(check: Check, fil
 
 
 def test_valkey_with_a_private_authority_and_client_certificates(check: Check, files: Files, tmp_path: Path) -> None:
-    port = servers.find_free_port()
+    port = find_free_port()
     options = ("--tls-port", port, "--tls-cert-file", files.server, "--tls-key-file", files.server)
     more_options = ("--tls-ca-cert-file", files.authority, "--bind", HOST, "--port", 0, "--dir", tmp_path)
     command = [str(part) for part in (find_valkey_server(), *options, *more_options)]

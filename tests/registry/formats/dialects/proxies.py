@@ -15,6 +15,7 @@ import pytest
 import yaml
 
 from registry.formats.dialects.base import CA_BUNDLE
+from server.launching.ports import find_free_port
 from tests import tools
 from tests.programs import find_program
 from tests.tools import jars
@@ -129,7 +130,7 @@ def nginx(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Pro
 
 @contextmanager
 def haproxy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Proxy]:
-    port, file = _find_free_port(), home / "haproxy.cfg"
+    port, file = find_free_port(), home / "haproxy.cfg"
     text = text.replace(CA_BUNDLE, str(trusted or CA_BUNDLE)).replace("127.0.0.1:8080\n", f"127.0.0.1:{port}\n")
     file.write_text(text)
     with _serve([find_program("haproxy"), "-db", "-n", "100", "-f", str(file)], port, home) as proxy:
@@ -138,7 +139,7 @@ def haproxy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[P
 
 @contextmanager
 def traefik(text: str, home: Path) -> Iterator[Proxy]:
-    port, file = _find_free_port(), home / "routes.yaml"
+    port, file = find_free_port(), home / "routes.yaml"
     routes = yaml.safe_load(text)
     routes["http"]["routers"]["ready"] = {"rule": "Host(`ready`)", "service": "noop@internal"}
     file.write_text(yaml.safe_dump(routes))
@@ -151,7 +152,7 @@ def traefik(text: str, home: Path) -> Iterator[Proxy]:
 
 @contextmanager
 def spring_cloud_gateway(text: str, home: Path) -> Iterator[Proxy]:
-    classpath, port, file = jars.build_classpath("spring-cloud-gateway"), _find_free_port(), home / "routes.yml"
+    classpath, port, file = jars.build_classpath("spring-cloud-gateway"), find_free_port(), home / "routes.yml"
     file.write_text(text)
     java = [
         jars.find_java(),
@@ -164,11 +165,6 @@ def spring_cloud_gateway(text: str, home: Path) -> Iterator[Proxy]:
     options = ["--server.address=127.0.0.1", f"--server.port={port}", f"--spring.config.import=file:{file}"]
     with _serve([*java, *options], port, home) as proxy:
         yield proxy
-
-
-def _find_free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 @contextmanager

@@ -18,7 +18,7 @@ import pytest
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.synthetic_requests import build_synthetic_request
 from registry.outgoing import outgoing_routes, probes
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.formats.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy

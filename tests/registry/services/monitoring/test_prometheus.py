@@ -9,8 +9,8 @@ from django.urls import reverse
 from registry.models import Integration, Person
 from registry.services.monitoring import prometheus
 from registry.services.promql import ServerError
+from server.launching.ports import find_free_port
 from tests.console.browsing import browse, text
-from tests.registry.dead_letters.brokers.servers import find_free_port
 from tests.telemetry import run_canned_server
 
 

@@ -19,7 +19,7 @@ from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.observations import comparing, drafts
 from registry.services.review import submitting
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests import letters, states, telemetry
 from tests.console.browsing import browse
 from tests.registry.dead_letters.brokers import servers

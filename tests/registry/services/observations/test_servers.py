@@ -11,7 +11,7 @@ from registry.models import Event, ObservedPair, TelemetryServer
 from registry.services import promql
 from registry.services.observations import fetching, reading
 from registry.support.errors import Invalid
-from server.launching.processes import find_free_port
+from server.launching.ports import find_free_port
 from tests import telemetry
 from tests.registry.formats.dialects.certificates import Authority
 from tests.telemetry import Calls, answer_with, list_entries, run_canned_server, run_worker
