@@ -91,7 +91,8 @@ class Judge:
             assert outages == []
             return
         assert sorted(outage.provider.slug for outage in outages) == FAILING_PROVIDERS
-        assert [row.title for row in problems.context["rows"] if not row.finding] == []
+        other_problems = {row.title for row in problems.context["rows"] if not row.finding}
+        assert other_problems <= self.list_possible_problems()
         for outage in outages:
             assert outage.cause.startswith(CAUSES[phase][outage.provider.slug in GRPC_PROVIDERS]), outage
             if find_phase(first_minute)[0] == "healthy":
@@ -102,6 +103,13 @@ class Judge:
             assert sentence in overview and sentence in text(problems) and "agrees" not in overview
             current_part = overview.partition("The settings against the measured calls")[0]
             assert set(re.findall(r"[\d.]+ %", current_part)) == set(re.findall(r"[\d.]+ %", sentence))
+
+    def list_possible_problems(self):
+        """On a busy machine, some calls of the healthy provider really time out."""
+        _, failures = self.count(("go", ALWAYS_HEALTHY), 0, 60 * self.minute)
+        if failures:
+            return {f"Error level missed: go-to-{ALWAYS_HEALTHY}"}
+        return set()
 
     def check_chart(self, person, pair):
         """Judge the hour's chart, except in the minutes around a change."""
