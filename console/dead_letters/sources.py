@@ -23,6 +23,8 @@ from registry.access import permissions
 from registry.dead_letters import designs, guarantees
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.collection import reading_modes
+from registry.dead_letters.content import contents, mask_check
+from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Integration, Person, count_capped
@@ -119,9 +121,11 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
     problems: list[str] = []
     status = 200
     if request.method == "POST":
+        old_masks = list(letter_source.masked)
         try:
             if message := _save(letter_source, form, typed, by):
                 messages.success(request, message)
+                _check_new_masks(request, letter_source, old_masks)
                 return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
             problems, status = describe_error(error, LABELS), get_status(error)
@@ -158,6 +162,22 @@ def _save(source: DeadLetterSource, form: EditSourceForm, typed: FormData, by: P
         add_form_errors(form, error)
         return ""
     return f"The settings of {updated.place} are saved. Reading mode: {updated.get_mode_display().lower()}."
+
+
+def _check_new_masks(request: PageRequest, source: DeadLetterSource, old_masks: list[str]) -> None:
+    source.refresh_from_db(fields=["masked"])
+    new_masks = [name for name in source.masked if name not in old_masks]
+    if not new_masks:
+        return
+    if not permissions.may_read_messages(get_user(request), source.pk):
+        messages.warning(request, "The spelling of the new masks wasn't checked, because you can't read the messages.")
+        return
+    samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
+    if not samples:
+        messages.warning(request, "The spelling of the new masks wasn't checked, because there is no message to read.")
+    elif unmatched := mask_check.list_unmatched(new_masks, samples):
+        names = ", ".join(unmatched)
+        messages.warning(request, f"Not found in the latest messages: {names}. A misspelt mask hides nothing.")
 
 
 def _list_mode_options(source: DeadLetterSource, typed: FormData) -> list[ModeOption]:

@@ -51,14 +51,23 @@ class Preview:
     """Why a retry would skip the message."""
 
 
-def preview(source: DeadLetterSource, index: int) -> Preview | None:
-    """Try the conventions of `source`, which needn't be saved. Only for people who may read its messages."""
+def decode_latest(source: DeadLetterSource, schemas: SourceSchemas) -> dict[DeadLetter, DecodedPayload]:
+    """Return the latest messages with their unmasked content, or none if they can't be decrypted."""
     latest = refreshing.limit_size(list(source.letters.filter(payload__isnull=False)[:PREVIEW_COUNT]))
     if not latest or payloads.find_decryption_problem(source):
-        return None
-    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
+        return {}
+    cipher = SourceCipher(source.sealed_key)
     prefetch_related_objects(latest, "payload")
-    samples = [schemas.decode(payloads.decrypt(letter, cipher=cipher)) for letter in latest]
+    return {letter: schemas.decode(payloads.decrypt(letter, cipher=cipher)) for letter in latest}
+
+
+def preview(source: DeadLetterSource, index: int) -> Preview | None:
+    """Try the conventions of `source`, which needn't be saved. Only for people who may read its messages."""
+    schemas = SourceSchemas(source)
+    samples_by_letter = decode_latest(source, schemas)
+    if not samples_by_letter:
+        return None
+    latest, samples = list(samples_by_letter), list(samples_by_letter.values())
     matched = {name.lower() for sample in samples for name, _ in conventions.add_fields(source, sample)}
     paths = [getattr(source, name) for name in CONVENTIONS]
     for fields in (conventions.parse_fields(sample.body) for sample in samples):
@@ -73,7 +82,7 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     message_id = content.values.redact(own_id) or letter.wire_id
     sent_names = [name for name, _ in failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers)]
     unmatched = [name for name in names if name and name.lower() not in matched]
-    stored = payloads.decrypt(letter, cipher=cipher)
+    stored = payloads.decrypt(letter)
     outgoing, obstacle = None, ""
     try:
         original = messages.open_envelope(stored, schemas, sends_envelopes=False)

@@ -1,0 +1,79 @@
+"""Saving a mask that hides nothing gives a warning. The message's own page is the judge of what a mask hides."""
+
+import gzip
+import json
+
+import pytest
+from django.urls import reverse
+
+from tests import letters
+from tests.console.browsing import browse, form, text
+
+SECRET = "ann@example.com"
+CUSTOMER = json.dumps({"customer": {"email": SECRET}})
+MESSAGES = {
+    "JSON": {"body": CUSTOMER.encode()},
+    "a list": {"body": json.dumps({"customer": [{"Email": SECRET}]}).encode()},
+    "JSON in a string": {"body": json.dumps({"data": CUSTOMER}).encode()},
+    "XML": {"body": f"<order><customer><email>{SECRET}</email></customer></order>".encode()},
+    "gzip": {"body": gzip.compress(CUSTOMER.encode())},
+    "a header": {"headers": (("Email", SECRET),)},
+    "JSON in a header": {"headers": (("x-context", CUSTOMER),)},
+}
+NAMES = ("email", "customer.email", "$.Customer[*].email", "customer", "emial", "customer.mail", "buyer.email")
+WARNING = "Not found in the latest messages"
+
+
+@pytest.fixture
+def design_document():
+    return letters.build_document()
+
+
+@pytest.fixture
+def source(approved, catalog, cora):
+    return letters.create_source(approved, letters.create_broker(catalog.environments["production"]), by=cora)
+
+
+def save_masks(browser, source, *names):
+    url = reverse("source-settings", args=[source.pk])
+    page = text(
+        browser.post(
+            url, form(browser.get(url), "settings") | {"is_active": "on", "masked": "\n".join(names)}, follow=True
+        )
+    )
+    assert "are saved" in page
+    return page
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", MESSAGES)
+def test_a_mask_gets_a_warning_if_its_value_stays_visible(source, cora, kind):
+    browser, letter = browse(cora), letters.create_letter(source, **MESSAGES[kind])
+    has_warning, is_visible = {}, {}
+    for name in NAMES:
+        has_warning[name] = WARNING in save_masks(browser, source, name)
+        is_visible[name] = SECRET in text(browser.get(reverse("letter", args=[letter.pk])))
+    if kind in ("JSON in a string", "JSON in a header"):
+        # In a text, the last part of a name is enough to hide a value. The name is still wrong.
+        assert has_warning.pop("buyer.email") and not is_visible.pop("buyer.email")
+    assert has_warning == is_visible
+    assert set(is_visible.values()) == {True, False}
+
+
+def test_only_new_masks_are_checked(source, cora):
+    browser = browse(cora)
+    letters.create_letter(source, **MESSAGES["JSON"])
+    assert f"{WARNING}: phone, iban." in save_masks(browser, source, "phone", "email", "iban")
+    assert f"{WARNING}: <b>." in save_masks(browser, source, "phone", "<b>")
+    assert WARNING not in save_masks(browser, source, "phone")
+
+
+def test_masks_without_messages_are_called_unchecked(source, cora):
+    assert "wasn't checked, because there is no message to read" in save_masks(browse(cora), source, "email")
+
+
+def test_an_administrator_learns_nothing_about_the_fields_of_messages(source, ada):
+    letters.create_letter(source, **MESSAGES["JSON"])
+    page = save_masks(browse(ada), source, "email", "emial")
+    assert "wasn't checked, because you can't read the messages" in page
+    assert WARNING not in page
