@@ -59,6 +59,13 @@ def production(catalog):
     return catalog.environments["production"]
 
 
+@pytest.fixture
+def stopped_clock(approved, monkeypatch):
+    """For exact counts. A reading has the calls since the last one, also those of the time that the test took."""
+    now = timezone.now()
+    monkeypatch.setattr(timezone, "now", lambda: now)
+
+
 @pytest.mark.slow
 def test_calls_that_fit_the_design_are_in_no_list():
     observe(
@@ -246,6 +253,7 @@ def test_rules_warn_about_the_measured_load_after_an_hour(approved, per_minute, 
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("stopped_clock")
 def test_charts_budget_and_release_check_follow_the_telemetry(approved, production):
     observe(Calls(failure_share=0.003), minutes_ago=range(14, 3, -1))
     observe(Calls(failure_share=0.5), minutes_ago=(3, 2, 1, 0))
@@ -313,6 +321,7 @@ def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_p
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("stopped_clock")
 def test_a_rollout_is_judged_by_the_calls_of_pods_that_count_none_themselves(
     approved, production, catalog, ann, zoe, sign
 ):
