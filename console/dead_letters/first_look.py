@@ -14,6 +14,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
+from console.fields.lists import split_values
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors, get_form_status
 from console.lists.listings import clean_param
@@ -70,7 +71,7 @@ class QueueForm(forms.Form):
         typed_name, typed_kind = self.cleaned_data["place"], self.cleaned_data.get("place_kind", "")
         if typed_name:
             name, kind = typed_name, typed_kind
-        return {"place": name, "place_kind": kind or typed_kind, "masked": self.cleaned_data["masked"].splitlines()}
+        return {"place": name, "place_kind": kind or typed_kind, "masked": split_values(self.cleaned_data["masked"])}
 
 
 class OriginsForm(ActionForm):

@@ -7,6 +7,7 @@ from django import forms
 from django.conf import settings
 from django.http import QueryDict
 
+from console.fields.lists import escape_value, split_values
 from console.forms.common import SLUG_HELP
 from console.forms.numbers import parse_number
 from registry.brokers import BROKERS
@@ -177,7 +178,7 @@ class SourceSettingsForm(forms.Form):
     def to_arguments(self) -> dict[str, Any]:
         """Return the values as the service expects them."""
         cleaned = self.cleaned_data
-        values = cleaned | {name: cleaned[name].splitlines() for name in LIST_FIELDS}
+        values = cleaned | {name: split_values(cleaned[name]) for name in LIST_FIELDS}
         if not values.get("partitioner"):
             values.pop("partitioner", None)
         return values
@@ -194,7 +195,8 @@ class EditSourceForm(SourceSettingsForm):
 
     def __init__(self, posted: QueryDict | None, *, source: DeadLetterSource) -> None:
         initial = {name: getattr(source, name) for name in self.declared_fields}
-        super().__init__(posted, initial=initial | {name: "\n".join(initial[name]) for name in LIST_FIELDS})
+        lists = {name: "\n".join(map(escape_value, initial[name])) for name in LIST_FIELDS}
+        super().__init__(posted, initial=initial | lists)
         self.source = source
         if not BROKERS[source.broker.kind].has_partitions:
             del self.fields["partitioner"]

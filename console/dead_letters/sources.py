@@ -125,7 +125,7 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         try:
             if message := _save(letter_source, form, typed, by):
                 messages.success(request, message)
-                _check_new_masks(request, letter_source, old_masks)
+                _check_masks(request, letter_source, old_masks)
                 return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
             problems, status = describe_error(error, LABELS), get_status(error)
@@ -164,19 +164,21 @@ def _save(source: DeadLetterSource, form: EditSourceForm, typed: FormData, by: P
     return f"The settings of {updated.place} are saved. Reading mode: {updated.get_mode_display().lower()}."
 
 
-def _check_new_masks(request: PageRequest, source: DeadLetterSource, old_masks: list[str]) -> None:
+def _check_masks(request: PageRequest, source: DeadLetterSource, old_masks: list[str]) -> None:
+    """Warn of masks that may be misspelt, and of new ones that can't be checked."""
     source.refresh_from_db(fields=["masked"])
-    new_masks = [name for name in source.masked if name not in old_masks]
-    if not new_masks:
+    if not source.masked:
         return
-    if not permissions.may_read_messages(get_user(request), source.pk):
-        messages.warning(request, "The spelling of the new masks wasn't checked, because you can't read the messages.")
-        return
-    samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
+    samples = []
+    reason = "you can't read the messages. Ask a lead of the team to open one"
+    if permissions.may_read_messages(get_user(request), source.pk):
+        samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
+        reason = "there is no message to read"
     if not samples:
-        messages.warning(request, "The spelling of the new masks wasn't checked, because there is no message to read.")
-    elif unmatched := mask_check.list_unmatched(new_masks, samples):
-        names = ", ".join(unmatched)
+        if set(source.masked) - set(old_masks):
+            messages.warning(request, f"The spelling of the new masks wasn't checked, because {reason}.")
+    elif unmatched := mask_check.list_unmatched(source.masked, samples):
+        names = ", ".join(f"“{name}”" for name in unmatched)
         messages.warning(request, f"Not found in the latest messages: {names}. A misspelt mask hides nothing.")
 
 

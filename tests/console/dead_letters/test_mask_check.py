@@ -2,6 +2,7 @@
 
 import gzip
 import json
+from typing import Any
 
 import pytest
 from django.urls import reverse
@@ -11,7 +12,7 @@ from tests.console.browsing import browse, form, text
 
 SECRET = "ann@example.com"
 CUSTOMER = json.dumps({"customer": {"email": SECRET}})
-MESSAGES = {
+MESSAGES: dict[str, dict[str, Any]] = {
     "JSON": {"body": CUSTOMER.encode()},
     "a list": {"body": json.dumps({"customer": [{"Email": SECRET}]}).encode()},
     "JSON in a string": {"body": json.dumps({"data": CUSTOMER}).encode()},
@@ -60,12 +61,29 @@ def test_a_mask_gets_a_warning_if_its_value_stays_visible(source, cora, kind):
     assert set(is_visible.values()) == {True, False}
 
 
-def test_only_new_masks_are_checked(source, cora):
+def test_each_save_names_the_masks_that_were_not_found(source, cora):
     browser = browse(cora)
     letters.create_letter(source, **MESSAGES["JSON"])
-    assert f"{WARNING}: phone, iban." in save_masks(browser, source, "phone", "email", "iban")
-    assert f"{WARNING}: <b>." in save_masks(browser, source, "phone", "<b>")
-    assert WARNING not in save_masks(browser, source, "phone")
+    for _ in range(2):
+        assert f"{WARNING}: “phone”, “<b>”." in save_masks(browser, source, "phone", "email", "<b>")
+
+
+@pytest.mark.parametrize("line", ["email, phone", "phone;email", " email,phone, "])
+def test_names_on_one_line_are_separate_masks(source, cora, line):
+    browser, letter = browse(cora), letters.create_letter(source, **MESSAGES["JSON"])
+    assert f"{WARNING}: “phone”." in save_masks(browser, source, line)
+    page = text(browser.get(reverse("letter", args=[letter.pk])))
+    assert "customer" in page and SECRET not in page
+
+
+def test_a_stored_name_with_a_comma_stays_whole(source, cora):
+    source.masked = ["name, first"]
+    source.save()
+    browser = browse(cora)
+    stored_text = form(browser.get(reverse("source-settings", args=[source.pk])), "settings")["masked"]
+    save_masks(browser, source, stored_text, "email, phone")
+    source.refresh_from_db()
+    assert sorted(source.masked) == ["email", "name, first", "phone"]
 
 
 def test_masks_without_messages_are_called_unchecked(source, cora):

@@ -81,7 +81,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
         assert problem in text(client.post(url, {"team": "payments"} | wrong))
     assert not DeadLetterSource.objects.exists() and not Event.objects.filter(kind="source.defined").exists()
     assert "Collected: 4" in text(
-        client.post(url, {"listed": f":{DEAD}", "team": "payments", "masked": "email"}, follow=True)
+        client.post(url, {"listed": f":{DEAD}", "team": "payments", "masked": "phone, email"}, follow=True)
     )
     letter = DeadLetterSource.objects.get().letters.earliest("pk")
     page = text(client.get(reverse("letter", args=[letter.pk])))
