@@ -14,7 +14,7 @@ import yaml
 from ..record import DesignRecord, addresses, documents, pointers
 from ..record.base import MAX_LIST_LENGTH
 from ..record.contracts import ASK_FOR_RETRY, CALL_PROTOCOLS, FORBID_RETRY, Contract
-from ..record.policy import LIMITS_BY_ACTION
+from ..record.policy import LIMITS_BY_ACTION, Retry
 
 HERE = Path(__file__).parent
 _CHOSEN = re.compile(
@@ -183,6 +183,7 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
     stated = Contract.model_validate({name: contract[name] for name in ("errors", "policy") if name in contract})
     filled: dict[str, Any] = _fill(contract, copy.deepcopy(defaults))
     retry, limits = (filled.get("policy", {}).get(name, {}) for name in ("retry", "rate_limit"))
+    _keep_stated_delays(retry, stated.policy.retry)
     accepted = stated.policy.rate_limit.provider_requests_per_minute
     if accepted and "max_retries" in retry and stated.policy.rate_limit.requests_per_minute is None:
         # The provider counts retries too.
@@ -202,6 +203,20 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
         if row["action"] in ASK_FOR_RETRY and row["status"].isdigit() and int(row["status"]) not in retried:
             row["action"] = "fail_fast"
     return filled
+
+
+def _keep_stated_delays(retry: dict[str, Any], stated: Retry) -> None:
+    """Remove the defaults that would change the stated delays. A base delay overrules a list, and a maximum cuts it."""
+    unwanted = set()
+    if stated.delays_ms and stated.base_delay_ms is None:
+        unwanted = {"base_delay_ms", "multiplier", "max_delay_ms"}
+    elif stated.base_delay_ms is not None:
+        uncut_waits = Retry.model_validate(retry | {"max_delay_ms": None}).waits_ms()
+        if uncut_waits != Retry.model_validate(retry).waits_ms():
+            unwanted = {"max_delay_ms"}
+    for name in unwanted:
+        if getattr(stated, name) is None:
+            retry.pop(name, None)
 
 
 def _build_alert_route(parties: list[dict[str, Any]]) -> dict[str, str] | None:

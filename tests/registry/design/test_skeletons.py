@@ -161,3 +161,23 @@ def test_default_rate_leaves_room_for_retries_within_the_providers_limit() -> No
     policy = remove_contradictions(apply_defaults(document, "a"), document).contracts[0].policy
     assert (policy.rate_limit.requests_per_minute, policy.retry.attempts) == (25, 4)
     assert (policy.rate_limit.daily_quota, policy.timeouts.total_ms) == (None, 10_000)
+
+
+STATED_DELAYS = [
+    *(
+        ({"strategy": strategy, "delays_ms": [1_000, 3_000, 90_000]}, (1_000, 3_000, 90_000))
+        for strategy in (None, "explicit", "exponential", "fixed")
+    ),
+    ({"delays_ms": [200, 400, 800], "max_delay_ms": 500}, (200, 400, 500)),
+    ({"strategy": "exponential", "base_delay_ms": 1_500, "multiplier": "3"}, (1_500, 4_500, 13_500)),
+    ({"strategy": "exponential", "base_delay_ms": 1_500, "max_delay_ms": 4_000}, (1_500, 3_000, 4_000)),
+    ({"strategy": "fixed", "base_delay_ms": 90_000}, (90_000, 90_000, 90_000)),
+]
+
+
+@pytest.mark.parametrize("protocol", ["rest", "grpc", "websocket", "amqp", "file"])
+@pytest.mark.parametrize(("retry", "waits_ms"), STATED_DELAYS)
+def test_defaults_leave_stated_delays_as_they_are(protocol, retry, waits_ms):
+    document = {"contracts": [{"name": "api", "protocol": protocol, "policy": {"retry": {"max_retries": 3, **retry}}}]}
+    [contract] = documents.parse(apply_defaults(document, "orders")).contracts
+    assert contract.policy.retry.waits_ms() == waits_ms
