@@ -14,7 +14,7 @@ import yaml
 from ..record import DesignRecord, addresses, documents, pointers
 from ..record.base import MAX_LIST_LENGTH
 from ..record.contracts import ASK_FOR_RETRY, CALL_PROTOCOLS, FORBID_RETRY, Contract
-from ..record.policy import LIMITS_BY_ACTION, Retry
+from ..record.policy import LIMITS_BY_ACTION, Policy, Retry
 
 HERE = Path(__file__).parent
 _CHOSEN = re.compile(
@@ -183,7 +183,7 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
     stated = Contract.model_validate({name: contract[name] for name in ("errors", "policy") if name in contract})
     filled: dict[str, Any] = _fill(contract, copy.deepcopy(defaults))
     retry, limits = (filled.get("policy", {}).get(name, {}) for name in ("retry", "rate_limit"))
-    _keep_stated_delays(retry, stated.policy.retry)
+    _keep_stated_delays(retry, stated.policy)
     accepted = stated.policy.rate_limit.provider_requests_per_minute
     if accepted and "max_retries" in retry and stated.policy.rate_limit.requests_per_minute is None:
         # The provider counts retries too.
@@ -205,18 +205,29 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
     return filled
 
 
-def _keep_stated_delays(retry: dict[str, Any], stated: Retry) -> None:
-    """Remove the defaults that would change the stated delays. A base delay overrules a list, and a maximum cuts it."""
-    unwanted = set()
-    if stated.delays_ms and stated.base_delay_ms is None:
-        unwanted = {"base_delay_ms", "multiplier", "max_delay_ms"}
-    elif stated.base_delay_ms is not None:
-        uncut_waits = Retry.model_validate(retry | {"max_delay_ms": None}).waits_ms()
-        if uncut_waits != Retry.model_validate(retry).waits_ms():
-            unwanted = {"max_delay_ms"}
+def _keep_stated_delays(retry: dict[str, Any], stated: Policy) -> None:
+    """Remove the defaults that would change the stated delays, also those of an environment or an operation."""
+    stated_retries = [stated.retry]
+    stated_retries += [environment.retry for environment in stated.environments]
+    stated_retries += [operation.retry for operation in stated.operations]
+    has_list = any(own.delays_ms and own.base_delay_ms is None for own in stated_retries)
+    unwanted = []
+    if has_list and stated.retry.base_delay_ms is None and "base_delay_ms" in retry:
+        # A base delay would overrule the list, so the default delays become a list too.
+        retry["delays_ms"] = list(stated.retry.delays_ms or Retry.model_validate(retry).waits_ms() or ())
+        unwanted = ["base_delay_ms", "multiplier", "max_delay_ms"]
+    elif any(_is_cut_by_maximum(own, retry) for own in stated_retries):
+        unwanted = ["max_delay_ms"]
     for name in unwanted:
-        if getattr(stated, name) is None:
+        if getattr(stated.retry, name) is None:
             retry.pop(name, None)
+
+
+def _is_cut_by_maximum(stated: Retry, contract_retry: dict[str, Any]) -> bool:
+    if stated.max_delay_ms is not None or (stated.base_delay_ms is None and not stated.delays_ms):
+        return False
+    retry = Retry.model_validate(contract_retry | documents.dump(stated))
+    return retry.waits_ms() != retry.model_copy(update={"max_delay_ms": None}).waits_ms()
 
 
 def _build_alert_route(parties: list[dict[str, Any]]) -> dict[str, str] | None:

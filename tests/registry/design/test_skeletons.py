@@ -181,3 +181,16 @@ def test_defaults_leave_stated_delays_as_they_are(protocol, retry, waits_ms):
     document = {"contracts": [{"name": "api", "protocol": protocol, "policy": {"retry": {"max_retries": 3, **retry}}}]}
     [contract] = documents.parse(apply_defaults(document, "orders")).contracts
     assert contract.policy.retry.waits_ms() == waits_ms
+
+
+@pytest.mark.parametrize(("retry", "waits_ms"), STATED_DELAYS)
+def test_defaults_leave_the_delays_of_an_environment_or_operation_as_they_are(retry, waits_ms):
+    def fill(policy):
+        document = {"contracts": [{"name": "api", "protocol": "rest", "policy": policy}]}
+        return documents.parse(apply_defaults(document, "orders")).contracts[0].policy
+
+    by_environment = fill({"environments": [{"environment": "staging", "retry": retry}]})
+    by_operation = fill({"operations": [{"operation": "pay", "retry": retry}]})
+    assert by_environment.for_environment("staging").retry.waits_ms() == waits_ms
+    assert by_operation.for_operation(by_operation.operations[0]).retry.waits_ms() == waits_ms
+    assert by_environment.retry.waits_ms() == by_operation.retry.waits_ms() == (200, 400, 800)
