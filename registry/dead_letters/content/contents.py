@@ -82,7 +82,7 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     message_id = content.values.redact(own_id) or letter.wire_id
     sent_names = [name for name, _ in failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers)]
     unmatched = [name for name in names if name and name.lower() not in matched]
-    stored = payloads.decrypt(letter)
+    stored = payloads.decrypt(letter, cipher=SourceCipher(source.sealed_key))
     outgoing, obstacle = None, ""
     try:
         original = messages.open_envelope(stored, schemas, sends_envelopes=False)
