@@ -125,7 +125,9 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         try:
             if message := _save(letter_source, form, typed, by):
                 messages.success(request, message)
-                _check_masks(request, letter_source, old_masks)
+                letter_source.refresh_from_db(fields=["masked"])
+                if warning := _describe_mask_problem(letter_source, old_masks, by):
+                    messages.warning(request, warning)
                 return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
             problems, status = describe_error(error, LABELS), get_status(error)
@@ -164,22 +166,26 @@ def _save(source: DeadLetterSource, form: EditSourceForm, typed: FormData, by: P
     return f"The settings of {updated.place} are saved. Reading mode: {updated.get_mode_display().lower()}."
 
 
-def _check_masks(request: PageRequest, source: DeadLetterSource, old_masks: list[str]) -> None:
-    """Warn of masks that may be misspelt, and of new ones that can't be checked."""
-    source.refresh_from_db(fields=["masked"])
+def _describe_mask_problem(source: DeadLetterSource, old_masks: list[str], by: Person) -> str:
+    """Name the masks that may be misspelt, or say why new ones can't be checked. Empty if neither applies."""
     if not source.masked:
-        return
-    samples = []
-    reason = "you can't read the messages. Ask a lead of the team to open one"
-    if permissions.may_read_messages(get_user(request), source.pk):
-        samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
-        reason = "there is no message to read"
+        return ""
+    if not permissions.may_read_messages(by, source.pk):
+        return _describe_unchecked(source, old_masks, "you can't read the messages. Ask a lead of the team to open one")
+    samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
     if not samples:
-        if set(source.masked) - set(old_masks):
-            messages.warning(request, f"The spelling of the new masks wasn't checked, because {reason}.")
-    elif unmatched := mask_check.list_unmatched(source.masked, samples):
-        names = ", ".join(f"“{name}”" for name in unmatched)
-        messages.warning(request, f"Not found in the latest messages: {names}. A misspelt mask hides nothing.")
+        return _describe_unchecked(source, old_masks, "there is no message to read")
+    unmatched = mask_check.list_unmatched(source.masked, samples)
+    if not unmatched:
+        return ""
+    names = ", ".join(f"“{name}”" for name in unmatched)
+    return f"Not found in the latest messages: {names}. A misspelt mask hides nothing."
+
+
+def _describe_unchecked(source: DeadLetterSource, old_masks: list[str], reason: str) -> str:
+    if set(source.masked) <= set(old_masks):
+        return ""
+    return f"The spelling of the new masks wasn't checked, because {reason}."
 
 
 def _list_mode_options(source: DeadLetterSource, typed: FormData) -> list[ModeOption]:
