@@ -1,10 +1,6 @@
 """`--late-threads` makes a race fail that an idle machine hides."""
 
-import os
-import subprocess
-import sys
-
-from server.places import PROJECT
+from tests.support.inner_run import run_inner_pytest
 
 TESTS = """
 import threading
@@ -31,8 +27,6 @@ def test_waiting():
 
 def test_a_race_fails_and_a_test_that_waits_passes(tmp_path):
     (tmp_path / "test_threads.py").write_text(TESTS)
-    environment = os.environ | {"PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    command = [sys.executable, "-m", "pytest", "-rA", "-p", "tests.support.late_threads", "--late-threads"]
-    run = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    run = run_inner_pytest(tmp_path, "-rA", "-p", "tests.support.late_threads", "--late-threads")
     assert "FAILED test_threads.py::test_race - assert []" in run.stdout
     assert "PASSED test_threads.py::test_waiting" in run.stdout

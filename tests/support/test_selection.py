@@ -1,15 +1,12 @@
 """Which tests run in which lane, and where they may connect."""
 
-import os
 import re
 import socket
-import subprocess
-import sys
 
 import pytest
 from pytest_socket import SocketConnectBlockedError
 
-from server.places import PROJECT
+from tests.support.inner_run import run_inner_pytest
 
 MARKED_TESTS = """
 import base64, gzip, os, pytest
@@ -40,11 +37,8 @@ def project(tmp_path):
 
 
 def run_pytest(project, *arguments, passed_tests=""):
-    environment = os.environ | {"NO_SKIPS": "1", "PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    environment["PASSED_TESTS"] = str(passed_tests)
     plugins = ["-ptests.support.skips", "-ptests.support.selection", "-ptests.support.passed_tests", "-pxdist.plugin"]
-    command = [sys.executable, "-m", "pytest", "-q", "-rp", *plugins, *arguments]
-    return subprocess.run(command, cwd=project, env=environment, capture_output=True, text=True, check=False)
+    return run_inner_pytest(project, "-q", "-rp", *plugins, *arguments, NO_SKIPS="1", PASSED_TESTS=str(passed_tests))
 
 
 @pytest.mark.parametrize(

@@ -1,12 +1,8 @@
 """A skipped test is named at the end of a run, and can fail it."""
 
-import os
-import subprocess
-import sys
-
 import pytest
 
-from server.places import PROJECT
+from tests.support.inner_run import run_inner_pytest
 
 
 @pytest.mark.parametrize(
@@ -19,7 +15,5 @@ from server.places import PROJECT
 )
 def test_unexpected_skip_is_listed_and_fails_a_strict_run(tmp_path, reason, no_skips, status, is_listed):
     (tmp_path / "test_one.py").write_text(f"import pytest\ndef test_one(): pytest.skip({reason!r})")
-    environment = os.environ | {"NO_SKIPS": no_skips, "PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "tests.support.skips", "-p", "no:cacheprovider"]
-    run = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    run = run_inner_pytest(tmp_path, "-q", "-p", "tests.support.skips", "-p", "no:cacheprovider", NO_SKIPS=no_skips)
     assert (run.returncode, f"1  {reason}" in run.stdout) == (status, is_listed)
