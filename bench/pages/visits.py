@@ -36,6 +36,8 @@ def list_visits() -> list[Visit]:
         Visit("inbox, a lead's", _lazy_url("home"), user="cora"),
         Visit("list", _lazy_url("integrations")),
         Visit("list, by change", _lazy_url("integrations", order="-updated")),
+        Visit("list, by criticality", _lazy_url("integrations", order="-criticality")),
+        Visit("list, one type", _lazy_url("integrations", type="file_based")),
         Visit("list, one team's", _lazy_url("integrations", team=records.make_team_slug(3))),
         Visit("list, one system's", _lazy_url("integrations", system=records.make_system_slug(5))),
         Visit("list, critical and active", _lazy_url("integrations", criticality="critical", state="active")),

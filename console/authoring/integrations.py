@@ -18,13 +18,13 @@ from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ME, NOBODY, Integration, Revision, paginate
 from registry.models.accounts import choices
 from registry.models.accounts.people import select_display_name
-from registry.models.authoring.integrations import select_main_criticality_rank, select_main_value, select_periods_on
+from registry.models.authoring.integrations import select_main_value, select_periods_on
 from registry.models.live.versions import load_live_versions
 from registry.support.days import parse_day
 
 MAX_COUNT = 1_000
 LIST_FIELDS = (
-    *("pk", "slug", "name", "project", "type", "criticality", "criticality_rank", "created_at", "updated_at"),
+    *("pk", "slug", "name", "project", "type", "criticality", "main_criticality_rank", "created_at", "updated_at"),
     *("errors", "warnings", "findings_rank", "current__major", "current__minor", "main_type", "main_criticality"),
     *("tag_slugs", "party_systems", "newest_party_systems", "owner_name", "custom_fields", *status.FIELDS),
 )
@@ -43,9 +43,6 @@ def integrations(request: PageRequest) -> HttpResponse:
             rows = rows.filter(pk__in=keys)
         if list_query.filters["live_on"]:
             return _build_results_of_day(rows, list_query) | {"count": len(keys), "counted_up_to": MAX_COUNT}
-        if list_query.order.removeprefix("-") == "criticality":
-            # The stored rank is the newest version's. After `values`, an annotation may take its name.
-            rows = rows.values("pk").annotate(criticality_rank=select_main_criticality_rank())
         annotated = status.annotate(rows.with_tags().with_party_systems())
         annotated = annotated.annotate(
             owner_name=select_display_name("owner"),

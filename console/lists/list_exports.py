@@ -56,7 +56,9 @@ def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa
         if day > timezone.now().date():
             name = "live-now"
         return write(name, _iter_live_versions(queryset, select_periods_on(day, list_query.filters)))
-    rows = queryset.with_live().with_tags().with_sides().order_by(list_query.field, "id").values(*COLUMNS)
+    # The file's column has the criticality of the newest version.
+    order = list_query.field.replace("main_criticality_rank", "criticality_rank")
+    rows = queryset.with_live().with_tags().with_sides().order_by(order, "id").values(*COLUMNS)
     custom_slugs = [definition.slug for definition in list_query.listing.custom_fields]
     return write("integrations", (_serialize_integration(row, custom_slugs) for row in streaming.iterate(rows)))
 

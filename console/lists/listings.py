@@ -225,7 +225,7 @@ INTEGRATIONS = Listing(
     default_columns=("parties", "state", "criticality", "updated"),
     orders={
         "name": "name",
-        "criticality": "criticality_rank",
+        "criticality": "main_criticality_rank",
         "findings": "findings_rank",
         "created": "created_at",
         "updated": "updated_at",

@@ -87,11 +87,6 @@ def select_main_value(name: str) -> Sql:
     return select_overview_value(_select_main_version(), name)
 
 
-def select_main_criticality_rank() -> Sql:
-    sql = "coalesce(array_position(ARRAY['low', 'medium', 'high', 'critical'], {}::text), 0)"
-    return Sql(sql, select_main_value("criticality"), output_field=models.IntegerField())
-
-
 def get_manager(model: str) -> Any:
     """Return the default manager of a model that refers to integrations, without a circular import."""
     return apps.get_model("registry", model)._default_manager
@@ -111,7 +106,7 @@ def _ever_had(parties: Any) -> Q:
 def _states_value(name: str, value: str) -> Q:
     periods = LivePeriod.objects.now().filter(integration=OuterRef("pk"))
     matching = periods.filter(**{f"revision__document__overview__{name}": value})
-    return Q(**{name: value}) | Q(ExistsForRow(matching.exclude(revision=OuterRef("current"))))
+    return Q(**{name: value}) | Q(ExistsForRow(matching), has_other_live_values=True)
 
 
 def _select_parties(filters: Mapping[str, str]) -> list[Any]:
@@ -175,8 +170,8 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         `role` limits `team` and `system` to parties with this role. `owner` is a username or NOBODY. `findings` is a
         severity or "none", and `finding` the code of a rule.
 
-        Parties are those of the newest or a live version. With `matches_live_values`, so are type and criticality,
-        which then have no index. With `live_on`, all three are those of one version in production on that day.
+        Parties are those of the newest or a live version. With `matches_live_values`, so are type and criticality.
+        With `live_on`, all three are those of one version in production on that day.
         """
         integrations = self.select_related("current", "in_force", "owner").defer(*DOCUMENTS)
         filters = {"state": state, "current__state": revision_state}
@@ -364,6 +359,11 @@ class Integration(models.Model):
     custom_fields = models.JSONField(default=dict, db_default={})
     criticality_rank = models.PositiveSmallIntegerField(default=0)
 
+    # Written by a trigger: the rank of `select_main_value("criticality")`, and whether a live version has another type
+    # or criticality than the newest.
+    main_criticality_rank = models.PositiveSmallIntegerField(default=0, db_default=0)
+    has_other_live_values = models.BooleanField(default=False, db_default=False)
+
     # The number of findings at the last check.
     errors = models.PositiveIntegerField(default=0)
     warnings = models.PositiveIntegerField(default=0)
@@ -398,6 +398,8 @@ class Integration(models.Model):
             models.Index(fields=("created_at", "id"), name="integration_by_beginning"),
             models.Index(fields=("criticality_rank", "id"), name="integration_by_criticality"),
             models.Index(fields=("-criticality_rank", "id"), name="integration_most_critical"),
+            models.Index(fields=("main_criticality_rank", "id"), name="integration_by_main_rank"),
+            models.Index(fields=("id",), name="integration_differs_from_live", condition=Q(has_other_live_values=True)),
             models.Index(fields=("findings_rank", "id"), name="integration_by_findings"),
             models.Index(fields=("checked_at", "id"), name="integration_by_check"),
             # One index per filter, each in the order of the list.

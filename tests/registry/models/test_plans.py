@@ -24,6 +24,7 @@ FILTERS: dict[str, tuple[dict[str, Any], str]] = {
     "draft": ({"revision_state": "draft"}, "revision_draft"),
     "type": ({"type": "synchronous"}, "integration_of_type"),
     "criticality": ({"criticality": "critical"}, "integration_of_criticality"),
+    "live type": ({"type": "synchronous", "matches_live_values": True}, "integration_differs_from_live"),
     "errors": ({"findings": "error"}, "integration_with_errors"),
     "warnings": ({"findings": "warning"}, "integration_with_warnings"),
     "neither": ({"findings": "none"}, "integration_by_findings"),
@@ -39,7 +40,7 @@ CLEAR_STATISTICS = """
     FROM pg_class tables JOIN pg_attribute ON attrelid = tables.oid AND attnum > 0 AND NOT attisdropped
     WHERE relkind = 'r' AND relname ~ %s
 """
-ORDERS = ["name", "criticality_rank", "findings_rank", "created_at", "updated_at"]
+ORDERS = ["name", "criticality_rank", "main_criticality_rank", "findings_rank", "created_at", "updated_at"]
 
 
 @pytest.fixture
