@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, OuterRef, Value
 from django.utils import timezone
 
 from console.integration import status
@@ -41,7 +41,9 @@ def list_appearances(**party: str) -> tuple[list[Appearance], list[Appearance]]:
         elif key not in live:
             planned[key] = [version]
     live_keys, planned_keys = list(live)[:MAX_LISTED], list(planned)[:MAX_LISTED]
-    integrations = status.annotate(Integration.objects.defer("search_text")).in_bulk(live_keys + planned_keys)
+    integrations = status.annotate(Integration.objects.defer("search_text"))
+    # The review of a newer version isn't the status of a live one.
+    integrations = integrations.annotate(current_state=Value("")).in_bulk(live_keys + planned_keys)
     return (
         [Appearance(integrations[key], live[key]) for key in live_keys],
         [Appearance(integrations[key], planned[key]) for key in planned_keys if key in integrations],

@@ -136,6 +136,7 @@ def _describe_records(subject: ChangeSet, entries: list[ChangeSetEntry], by: Per
     may_release = permissions.may_release(by)
     return {
         "rows": rows,
+        "stuck_reviews": reading.list_stuck_reviews(subject),
         "departed_count": sum(bool(departure) for *_, departure in rows),
         "states": dict(states),
         "awaited": awaited.most_common(),

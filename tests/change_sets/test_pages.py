@@ -18,7 +18,7 @@ from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import runs, starting
 from registry.services.live import overrides
-from registry.services.review import reviews
+from registry.services.review import obstacles, reviews
 from tests import landscape
 from tests.change_sets import steps
 from tests.change_sets.steps import NEW_URL, list_boxes, open_page, post, send_preview, start
@@ -219,3 +219,12 @@ def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
     page = text(send_preview(ann))
     assert page.count("Parties ›") == 1 and NEW_URL in page
     assert "payments@example.com → bank, team platform, contact bank@example.com" in page
+
+
+def test_a_set_says_which_reviews_cannot_finish(ann, cora, paul, ivy, zoe):
+    start(ann)
+    send_preview(ann)
+    assert "can't finish" not in text(open_page(ann))
+    Person.objects.filter(pk=paul.pk).update(is_active=False)
+    obstacles.check_due()
+    assert "3 reviews can't finish. Too few people can sign as provider" in text(open_page(ann))

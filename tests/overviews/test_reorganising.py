@@ -117,6 +117,7 @@ def test_an_open_review_keeps_its_signers(review, ada, bea, paul, sign):
 
 def test_a_review_that_a_merger_stops_is_a_task_until_its_restart(review, ada, bea, zoe):
     assert "provider" in reorganise(ada, MERGE).reviews[0][1]
+    assert "can't finish" in Notice.objects.get(kind="reorganisation.done", person=bea).text
     browser = browse(ada)
     assert "Its review can't finish" in text(browser.get("/"))
     assert "merged into" in text(browser.get("/teams/payments/"))
@@ -195,3 +196,19 @@ def test_a_handover_omits_a_review_that_is_stuck_for_another_team(review, ada, b
     assert browse(ada).get("/reorganise/", LEAVE).context["preview"].reviews == [(review, "")]
     people.set_active(cora, is_active=False, by=ada)
     assert reorganise(ada, LEAVE).reviews == []
+
+
+def test_a_handover_names_only_the_roles_that_the_successor_lacks(ada, bea, paul):
+    paul.groups.add(landscape.get_group("approvers"))
+    effects = browse(ada).get("/reorganise/", LEAVE).context["preview"].effects
+    assert effects["Roles that Bea Bell lacks and doesn't get here"] == ["approvers"]
+
+
+def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
+    draft = revisions.start_draft(approved, by=ann)
+    document = landscape.build_document()
+    document["overview"]["purpose"] = "Takes the payments of all shops."
+    states.submit(revisions.save(draft, document, by=ann, if_match=draft.etag), by=ann)
+    page = text(browse(ann).get("/systems/payment-service/"))
+    assert approved.name in page
+    assert "In review" not in page

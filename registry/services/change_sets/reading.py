@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from django.db.models import Count, Q, QuerySet
+from django.db.models import Count, F, Q, QuerySet
 
-from registry.models import SIDES, ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
+from registry.models import SIDES, ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, ReviewCheck, Revision
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +29,12 @@ def list_entries(change_set: ChangeSet) -> list[ChangeSetEntry]:
     entries = change_set.entries.select_related("integration", "review__revision").order_by("pk")
     entries = entries.defer("review__revision__document", "integration__search_text")
     return list(entries.prefetch_related("review__sign_offs"))
+
+
+def list_stuck_reviews(change_set: ChangeSet) -> list[ReviewCheck]:
+    open_reviews = Review.objects.open().filter(pk__in=change_set.entries.values("review"))
+    checks = ReviewCheck.objects.filter(review__in=open_reviews).exclude(obstacle="").order_by("obstacle", "pk")
+    return list(checks.annotate(slug=F("review__integration__slug"), name=F("review__integration__name")))
 
 
 def find_progress(change_set: ChangeSet, by: Person) -> Progress | None:

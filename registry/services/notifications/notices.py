@@ -504,7 +504,7 @@ def notify_reorganisation_declined(row: Reorganisation, *, by: Person) -> None:
 
 
 def notify_reorganised(row: Reorganisation, person: Person, lines: list[str], page: str) -> None:
-    text = "\n\n".join([f"{row.requested_by.name} made this change. Nobody has to sign again.", *lines])
+    text = "\n\n".join([f"{row.requested_by.name} made this change. Approved versions stay valid.", *lines])
     _notify([person], "reorganisation.done", f"Done: {row.title}", text, page)
 
 

@@ -172,7 +172,7 @@ class Leaving:
                 *_list_tokens(created_by=self.leaver, person=None),
             ],
             f"Roles that {name} lacks and doesn't get here": _list_names(
-                self.leaver.groups.exclude(user=self.successor)
+                self.leaver.groups.exclude(pk__in=self.successor.groups.all())
             ),
         }
 

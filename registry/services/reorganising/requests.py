@@ -86,6 +86,9 @@ def _finish(row: Reorganisation, change: kinds.Change, preview: previews.Preview
         lines = [_describe(right) for right in preview.rights if right.person == person]
         if not person.is_external:
             lines += [f"{title}: {', '.join(names)}" for title, names in preview.effects.items()]
+            for review, obstacle in preview.reviews:
+                if obstacle:
+                    lines.append(f"The review of {review.integration.name} can't finish. {obstacle}")
         notices.notify_reorganised(row, person, lines, change.page)
 
 
