@@ -45,7 +45,7 @@ from .base import (
     to_text,
 )
 from .receipts import Receipt, RouteTrace, SentMessage
-from .sqs_description import ID_HEADERS
+from .sqs_description import ID_HEADERS, find_region
 from .sqs_receipts import build_receipt, parse_redrive_policy
 
 LEASE_S = 120
@@ -91,7 +91,7 @@ class SQS(Broker):
         self.client: Any = boto3.client(
             "sqs",
             endpoint_url=urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", "")),
-            region_name=query.get("region", ["us-east-1"])[0],
+            region_name=find_region(place.url),
             aws_access_key_id=unquote(parts.username),
             aws_secret_access_key=unquote(parts.password),
             aws_session_token=place.token or None,

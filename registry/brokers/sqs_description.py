@@ -2,12 +2,24 @@
 
 import re
 from collections.abc import Iterator
+from urllib.parse import parse_qs, urlsplit
 
 from .base import MESSAGE_ID, SQS_MAX_ATTRIBUTES, SQS_PREFIXES, Mode, get_header
 from .description import AWS_REGION, AddressFormat, Description, Difference, FailureRecord, Login, Option, Resend
 
 ID_HEADERS = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
 """Headers that may contain the ID by which consumers recognize a message: SQS assigns a new ID at each send."""
+_REGION_IN_HOST = re.compile(r"(?:^|\.)([a-z]{2,4}(?:-[a-z]+)+-\d+)\.(?:queue\.|vpce\.)?(?:amazonaws\.|api\.a)")
+
+
+def find_region(url: str) -> str:
+    """Return the region that requests are signed for: the stated one, or else that in Amazon's host name."""
+    parts = urlsplit(url)
+    if regions := parse_qs(parts.query).get("region"):
+        return regions[0]
+    if match := _REGION_IN_HOST.search(parts.hostname or ""):
+        return match[1]
+    return "us-east-1"
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
