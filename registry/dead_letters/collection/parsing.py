@@ -13,6 +13,7 @@ from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, 
 from registry.dead_letters import decoding, failure_headers
 from registry.dead_letters.content import conventions, envelopes, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
+from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -176,7 +177,7 @@ def describe_payload(
 ) -> dict[str, Any]:
     """Return the columns that follow from a payload and the source's settings. `mask` is bound to the payload."""
     headers = mask.apply_to_headers(payload.headers) if mask else payload.headers
-    failure = conventions.read_failure(source, payload, mask)
+    failure = conventions.read_cause(source, payload, mask)
     raw_payload = PlainPayload(original.body, original.headers, original.key)
     origin = messages.find_origin(source, raw_payload)
     destination = origin.destination
@@ -247,12 +248,14 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
     those that aren't hidden. Errors that only differ in masked values have the same cause.
     """
     source = letter.source
-    failure = conventions.read_failure(source, payload)
-    masked_failure = conventions.read_failure(source, payload, mask) if mask else failure
+    failure = conventions.read_cause(source, payload)
+    masked_failure = conventions.read_cause(source, payload, mask) if mask else failure
     root = failure_headers.find_root_error(masked_failure.stack)
     is_task = payload.encodings.endswith(celery_tasks.LABEL) or "Dramatiq" in failure.families
     task = (payload.type_name or failure.event_type) if is_task else ""
-    key = failure_headers.compute_group_key(failure, task=task, redact=mask.redact)
+    # A word that an error shares with a masked value by chance must not make it another cause.
+    whole_values = HiddenValues(mask.values.values)
+    key = failure_headers.compute_group_key(failure, task=task, redact=whole_values.redact)
     return DeadLetterGroup(
         source=source,
         key=key,

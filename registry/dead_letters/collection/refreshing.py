@@ -189,6 +189,12 @@ def _update_groups(
         if not source.letters.filter(is_stale=True).exists():
             DeadLetterSource.objects.filter(pk=source.pk).update(is_regrouping=False)
     groups_by_id = {letter.group_id: group for letter, group in new_groups.items()}
+    without_error = source.groups.filter(pk__in=groups_by_id, error_class="", message="")
+    for group_id, key in without_error.values_list("pk", "key"):
+        group = groups_by_id[group_id]
+        if group.key != key:
+            # Its messages were grouped before their errors could be read, so one error doesn't describe them all.
+            groups_by_id[group_id] = DeadLetterGroup(reason=group.reason, consumer=group.consumer)
     for group_id, letter in {letter.group_id: letter for letter in batch}.items():
         if group_id in groups_by_id:
             texts = {name: getattr(groups_by_id[group_id], name) for name in GROUP_TEXTS}

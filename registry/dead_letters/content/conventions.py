@@ -6,11 +6,12 @@ A field is treated like a header that is named by its path, so that both are mas
 from dataclasses import replace
 from typing import Any
 
-from registry.brokers import Headers
+from registry.brokers import BROKERS, Headers
 from registry.dead_letters import failure_headers
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.usual_names import ERROR_MEANINGS, ERROR_WORD, find_meaning
 from registry.dead_letters.failure_headers.base import HeaderFields
 from registry.dead_letters.failure_headers.others import DRAMATIQ_FIELDS
 from registry.design.record.findings import InvalidRecord
@@ -26,6 +27,48 @@ def read_failure(source: DeadLetterSource, payload: PlainPayload, mask: Mask = N
     return parse_failure(source, add_fields(source, payload, mask))
 
 
+def read_cause(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> failure_headers.Failure:
+    """Return the failure for display. If it has no error, take that from plain headers such as `error`.
+
+    Such a name is only a guess, so it never changes what a redrive sends, or where to.
+    """
+    failure = read_failure(source, payload, mask)
+    if failure.error_class or failure.message:
+        return failure
+    headers = _list_plain_errors(source, payload)
+    if not headers:
+        return failure
+    if mask:
+        headers = mask.apply_to_headers(headers)
+    names = dict.fromkeys(FAILURE_CONVENTIONS, "")
+    for name, _ in headers:
+        meaning = find_meaning(name)
+        if not names[meaning] or names[meaning].lower().endswith("reason"):
+            names[meaning] = name
+    error = failure_headers.parse(headers, names)
+    families = tuple(dict.fromkeys((*failure.families, failure_headers.UNKNOWN_LIBRARY)))
+    stack = failure.stack or error.stack
+    return replace(failure, error_class=error.error_class, message=error.message, stack=stack, families=families)
+
+
+def _list_plain_errors(source: DeadLetterSource, payload: PlainPayload) -> Headers:
+    candidates = list(payload.headers)
+    fields = None
+    if ERROR_WORD.search(payload.body) and BROKERS[source.broker.kind].has_headers_in_body(
+        source.place_kind, payload.headers
+    ):
+        fields = parse_fields(payload.body)
+    if isinstance(fields, dict):
+        # A Redis entry has its error among its own fields, where a reason may be that of a refund.
+        candidates += [(name, text) for name, text in fields.items() if name not in ("reason", "cause")]
+    errors = []
+    for name, text in candidates:
+        is_error = find_meaning(name) in ERROR_MEANINGS and not failure_headers.is_owned(name)
+        if is_error and text and isinstance(text, str | bytes):
+            errors.append((name, text))
+    return tuple(errors)
+
+
 def parse_failure(source: DeadLetterSource, headers: Headers) -> failure_headers.Failure:
     return failure_headers.parse(headers, {name: getattr(source, name) for name in FAILURE_CONVENTIONS})
 
@@ -37,7 +80,7 @@ def read_id(source: DeadLetterSource, payload: PlainPayload) -> str:
 
 def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> MaskedPayload:
     mask = Mask(source.masked).bind(payload)
-    return replace(masking.mask_payload(payload, mask), failure=read_failure(source, payload, mask))
+    return replace(masking.mask_payload(payload, mask), failure=read_cause(source, payload, mask))
 
 
 def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:

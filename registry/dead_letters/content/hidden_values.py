@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Any
 
-from registry.dead_letters.content import spellings
+from registry.dead_letters.content import hidden_parts, spellings
 from registry.dead_letters.content.hidden_dates import HiddenDates
 from registry.dead_letters.content.readings import Reading, TooManyReadings, list_readings
 from registry.design.record.findings import InvalidRecord
@@ -15,7 +15,7 @@ from registry.support import exact_json
 
 HIDDEN = "•••••"
 WORD_LENGTH = 6
-"""Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
+"""Shorter values, and parts of values, only count as whole words or numbers: Ann isn't hidden in Annotation."""
 MAX_DIRECT_SEARCH = 500
 """Up to this many spellings are searched one by one, if the text is long enough for that to be faster."""
 MAX_WRAPPINGS = 5
@@ -29,11 +29,18 @@ DATE_PARTS = ("year", "month", "day")
 class HiddenValues:
     """Values that must not be displayed."""
 
-    def __init__(self, values: Iterable[str] = (), *, min_length: int = 1) -> None:
+    def __init__(self, values: Iterable[str] = (), *, min_length: int = 1, with_parts: bool = False) -> None:
         self.values = frozenset(value.strip() for value in values if len(value.strip()) >= min_length) - {HIDDEN}
         self._spellings: set[str] = set()
         for value in self.values:
             self._spellings.update(_fold(text) for text in spellings.list_spellings(value) if len(text) >= min_length)
+        divisible_values = list(hidden_parts.choose_divisible(self.values)) if with_parts else []
+        self._fragments = hidden_parts.Fragments(map(_fold, divisible_values))
+        self._parts: set[str] = set()
+        for value in divisible_values:
+            self._parts.update(map(_fold, hidden_parts.list_parts(value)))
+        self._parts -= self._spellings
+        self._spellings |= self._parts
         self._spellings -= {"", " "}
         self._dates = HiddenDates(self.values)
         self._lengths: dict[str, set[int]] = {}
@@ -78,11 +85,13 @@ class HiddenValues:
     def _find_in_folded(self, folded: str) -> Iterator[tuple[int, int]]:
         yield from self._dates.find(folded)
         folded = _unify_spaces(folded)
+        yield from self._fragments.find(folded)
         for spelling in self._list_candidates(folded):
+            counts_within_words = len(spelling) >= WORD_LENGTH and spelling not in self._parts
             start = folded.find(spelling)
             while start >= 0:
                 end = start + len(spelling)
-                if len(spelling) >= WORD_LENGTH or _stands_alone(folded, start, end):
+                if counts_within_words or _stands_alone(folded, start, end):
                     yield start, end
                 start = folded.find(spelling, start + 1)
 

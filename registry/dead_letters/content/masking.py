@@ -108,7 +108,7 @@ class Mask:
                 possible_values.update(loose_fields.list_binary_texts(payload.body))
         bound_mask = copy(self)
         bound_mask.hides_sentences |= any(isinstance(part, DecodedPayload) and part.awaits_schema for part in payloads)
-        bound_mask.values = HiddenValues(values | possible_values)
+        bound_mask.values = HiddenValues(values | possible_values, with_parts=True)
         bound_mask.copies = HiddenValues(values, min_length=MIN_COPY_LENGTH)
         return bound_mask
 

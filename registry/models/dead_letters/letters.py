@@ -14,6 +14,10 @@ from ..accounts.people import Person
 from ..authoring.integrations import NOBODY
 from .sources import DeadLetterSource
 
+_PLACEHOLDER = re.compile("<(?:url|email|uuid|time|ip|hex|text|id|key|value|ref|n)>")
+_WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
+"""A word that isn't quoted."""
+
 
 class DeadLetterGroup(models.Model):
     """Dead letters of a source with the same cause: one error, ignoring the parts that differ from case to case."""
@@ -57,7 +61,15 @@ class DeadLetterGroup(models.Model):
         qualified_name = re.fullmatch(r"(?:\w+\.)+([\w$+]+)", error_class)
         if qualified_name:
             return qualified_name[1]
-        return error_class or self.message or self.reason or "Unknown cause"
+        return error_class or self.summary or self.reason or "Unknown cause"
+
+    @property
+    def summary(self) -> str:
+        """The error in words, with an ellipsis for each part that differs from case to case."""
+        text, placeholder_count = _PLACEHOLDER.subn("…", self.message)
+        if placeholder_count and not _WORD.search(text):
+            return "Error that only quotes values"
+        return text
 
     @property
     def is_cause_unknown(self) -> bool:

@@ -167,10 +167,14 @@ def test_merged_causes_take_future_messages_until_they_are_separated(source, onc
 
 
 def test_naming_own_error_headers_regroups_stored_messages(source, cora):
-    collect(source, 0, 0, 4, names=("error_type", "error", "traceback"), prefix="")
+    collect(source, 0, 0, 4, names=("error_type", "error", "traceback"), prefix="shop_")
     assert count_by_group(source) == [(3, 3, 3)]
     names = ("masked", "searchable", "retention_days", "max_redrives", "unknown_policy", "returns_within_seconds")
-    headers = {"error_class_header": "error_type", "error_message_header": "error", "stack_header": "traceback"}
+    headers = {
+        "error_class_header": "shop_error_type",
+        "error_message_header": "shop_error",
+        "stack_header": "shop_traceback",
+    }
     source = sources.change(source, **{name: getattr(source, name) for name in names} | headers, by=cora)
     with pytest.raises(Invalid, match="being regrouped"):
         Selector(group=1).select(source)
@@ -192,3 +196,37 @@ def test_celery_tasks_are_separate_causes_with_their_own_ids(source):
     tasks = [BrokerMessage(name, b"[[], {}, null]", (("task", name), ("id", f"id-{name}"))) for name in ("a", "b")]
     stored = letters.collect(source, *tasks)
     assert [(letter.wire_id, letter.group.location) for letter in stored] == [("id-a", "a"), ("id-b", "b")]
+
+
+@pytest.mark.parametrize(
+    ("headers", "title"),
+    [
+        ({"error": b"No price for article 77"}, "No price for article …"),
+        ({"reason": "retry", "X-Error": "No price", "x-death": [{"reason": "rejected", "queue": "q"}]}, "No price"),
+        ({"errorType": "shop.NoPrice", "error_message": "77"}, "NoPrice"),
+        ({"error": "'price'"}, "Error that only quotes values"),
+        ({"error": "{'kim@example.com': (550, b'unknown')}"}, "Error that only quotes values"),
+        ({"error": True, "error-count": "3"}, "Unknown cause"),
+    ],
+)
+def test_plain_headers_give_a_cause_in_words(source, ops, headers, title):
+    letters.collect(source, BrokerMessage("1", b"{}", tuple(headers.items())))
+    assert source.groups.get().title == title
+    page = browse(ops).get(reverse("source", args=[source.pk]))
+    assert title in text(page) and b"&lt;" not in page.content
+
+
+@pytest.mark.parametrize(("masked", "message"), [("name", "No customer •••••"), ("error", "•••••")])
+def test_a_plain_header_is_masked(source, masked, message):
+    source.masked = [masked]
+    source.save()
+    letters.collect(source, BrokerMessage("1", b'{"name": "Kim Sample"}', (("error", "No customer Sample"),)))
+    assert source.letters.get().message == source.groups.get().example == message
+
+
+def test_an_old_group_of_unread_errors_is_not_named_after_one_of_them(source):
+    letters.collect(source, BrokerMessage("1", b"{}", (("error", "No price"),)))
+    source.groups.update(key=compute_group_key(Failure()), message="", example="")
+    source.letters.update(is_stale=True, message="")
+    refreshing.refresh_all()
+    assert (source.letters.get().message, source.groups.get().title) == ("No price", "Unknown cause")
