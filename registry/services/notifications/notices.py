@@ -485,6 +485,12 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
     )
 
 
+def notify_outage(integration: Integration, environment: Environment, text: str) -> None:
+    title = f"Outage in {environment.name}: {integration.name}"
+    page = build_path("integration", integration.slug) + f"?environment={environment.slug}"
+    _notify(find_responsible_people(integration), "observation.started", title, text, page)
+
+
 def notify_review_stuck(review: Review, obstacle: str) -> None:
     """Notify the administrators, the author and the integration's owner."""
     is_concerned = Q(pk__in=(review.submitted_by_id, review.integration.owner_id))

@@ -11,13 +11,16 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Integration, Observation, Person
+from registry.models import Environment, Integration, Observation, Person
+from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, select_health
+from registry.models.monitoring.observations import SYMPTOMS
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.observations.rows import upsert
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
+from registry.telemetry.current import Reading
 
 State = Observation.State
 RETENTION = timedelta(days=90)
@@ -93,10 +96,28 @@ def _announce(entries: Iterable[Entry]) -> None:
     for entry in entries:
         if entry.integration_id and entry.state in (State.DIFFERENT, State.SILENT):
             by_integration[entry.integration_id].append(entry)
-    for integration in Integration.objects.filter(pk__in=by_integration):
-        new_entries = by_integration[integration.pk]
-        lines = [
-            f"{entry.title} ({entry.subject}). Designed: {entry.designed}. Observed: {entry.observed}."
-            for entry in new_entries
-        ]
+    integrations = Integration.objects.filter(pk__in=by_integration)
+    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):
+        readings = Health.parse(vars(integration)["health"]).readings
+        _notify(integration, by_integration[integration.pk], readings)
+
+
+def _notify(integration: Integration, entries: list[Entry], readings: list[Reading]) -> None:
+    """The symptoms of an outage are announced as one, with the figure that the pages show."""
+    broken = {(reading.environment_id, reading.contract): reading for reading in readings if reading.is_broken}
+    outages = {}
+    lines = []
+    for entry in entries:
+        place = entry.environment_id, entry.subject
+        if entry.kind in SYMPTOMS and place in broken:
+            outages[place] = broken[place]
+            continue
+        line = f"{entry.title} ({entry.subject}). Designed: {entry.designed}. Observed: {entry.observed}."
+        if entry.evidence:
+            line += f" {entry.evidence}."
+        lines.append(line)
+    for reading in outages.values():
+        text = f"{reading.contract}: {reading.sentence} {reading.period}."
+        notices.notify_outage(integration, Environment.objects.get(pk=reading.environment_id), text)
+    if lines:
         notices.notify_differences(integration, lines)

@@ -1,12 +1,15 @@
 """Accounts for the calls that a telemetry server has, and that count for no pair of systems."""
 
 from collections.abc import Iterable, Iterator
+from urllib.parse import urlsplit
+
+from django.conf import settings
 
 from registry.formats.monitoring.telemetry import BY_NAME, LABELS, describe_sources
 from registry.models import LeftOutCalls, TelemetryServer
 from registry.services.observations.traffic import Traffic
 from registry.telemetry.current import Doubt
-from registry.telemetry.names import NO_NAME
+from registry.telemetry.names import NO_NAME, is_nameless
 from registry.telemetry.pair_states import PairState
 
 COLUMNS = ("source", "client_name", "server_name", "reason", "calls_per_minute")
@@ -21,7 +24,20 @@ def explain_unlisted(traffic: Traffic) -> str:
         return "The provider has no usable name. gRPC clients leave it out while they reach no server."
     if traffic.consumer == traffic.provider:
         return "The system calls itself."
+    if traffic.provider in traffic.unknown_names and all(_is_registry(pair.server_name) for pair in traffic.pairs):
+        return "These calls go to the registry itself, as those of an SDK do."
     return ""
+
+
+def _is_registry(name: str) -> bool:
+    """Other services may listen on other ports of its public host, its IP address or localhost."""
+    name = name.lower()
+    if name == urlsplit(settings.PUBLIC_URL).netloc.lower():
+        return True
+    host, _, port = name.partition(":")
+    if port and host == urlsplit(settings.PUBLIC_URL).hostname:
+        return False
+    return host in settings.ALLOWED_HOSTS and not is_nameless(host)
 
 
 def replace_all(server: TelemetryServer, explained: Iterable[tuple[Traffic, str]]) -> None:
