@@ -20,7 +20,7 @@ from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring.health import Health
 from registry.services.monitoring import health_history
 from registry.services.monitoring.health_history import MEASURES, PERIODS
-from registry.telemetry.current import FEW_CALLS, Doubt
+from registry.telemetry.current import FEW_CALLS, Doubt, Reading
 
 MAX_MARKS = 50
 
@@ -72,6 +72,8 @@ def build_context(
         measured.add("calls")
     charts = {name: chart for name, chart in CHARTS.items() if chart.column in measured}
     headings = _build_headings(health)
+    if "latency" in charts:
+        headings["latency"] = _build_latency_heading(integration, environment, reading)
     missing = [name for name in _iter_expected(record) if CHARTS[name].column not in measured]
     return {
         "charts": [replace(chart, **headings.get(name, {})) for name, chart in charts.items()],
@@ -107,6 +109,17 @@ def _build_headings(health: Health) -> dict[str, dict[str, Any]]:
     if not reading.is_known:
         headings["budget"] = {"current": "Not known"}
     return headings
+
+
+def _build_latency_heading(
+    integration: Integration, environment: Environment, reading: Reading | None
+) -> dict[str, Any]:
+    """It stands under the reading's period, so it covers that period and not the chart's last point."""
+    if reading and reading.calls:
+        traffic = health_history.load_traffic_since(integration, environment, reading.starts_at)
+        if traffic.get("p99_ms") is not None:
+            return {"current": f"p99 {traffic['p99_ms']:,} ms", "detail": f"p50 {traffic['p50_ms']:,} ms"}
+    return {"current": "Not known"}
 
 
 def _iter_expected(record: DesignRecord) -> Iterator[str]:

@@ -19,15 +19,15 @@ from console.document.pickers import load_names
 from console.integration import subject
 from console.monitoring import monitoring
 from console.requests import PageRequest
-from registry.delivery.overrides import narrow_to_environment
+from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision
+from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Override, Revision
 from registry.models.contacts import Contact, list_contacts
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.monitoring import waiting_letters
+from registry.services.monitoring import paging, waiting_letters
 from registry.services.observations.estimates import load_estimates
 from registry.telemetry.current import Reading
 
@@ -72,13 +72,16 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         return HttpResponseClientRefresh()
     has_sources = vars(integration)["has_sources"]
     letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
+    approved_record = _get_live_record(integration, environment) or record
+    live_record = _apply_override(approved_record, integration, environment)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
         {source.place: count for source, count in letter_counts.items()},
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
+        stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
+        pages_nobody=bool(environment and record.topology.alert_system and not paging.list_paging_alerts(slug, record)),
     )
     concerns = [*_list_operating_concerns(integration, environment, readings, letter_counts)] if environment else []
-    live_record = _get_live_record(integration, environment) or record
     system_names, team_names = load_names(live_record)
     contacts = _list_live_contacts(integration, environment, revision)
     topology = render_topology_svg(_name_todays_teams(live_record, contacts), live_state, system_names, team_names)
@@ -130,6 +133,18 @@ def _get_live_record(integration: Integration, environment: Environment | None) 
     if environment is None or environment.slug not in versions:
         return None
     return narrow_to_environment(subject.get_version(integration, versions[environment.slug]).record, environment.slug)
+
+
+def _apply_override(record: DesignRecord, integration: Integration, environment: Environment | None) -> DesignRecord:
+    if environment and vars(integration)["overridden"]:
+        override = Override.objects.running().filter(integration=integration, environment=environment).first()
+        if override:
+            return apply_patch(record, environment.slug, override.patch).record
+    return record
+
+
+def _list_retrying(record: DesignRecord) -> set[str]:
+    return {contract.name or "" for contract in record.contracts if contract.policy.retry.max_retries}
 
 
 def _describe_observations(integration: Integration, record: DesignRecord, readings: list[Reading]) -> dict[str, Any]:

@@ -23,7 +23,7 @@ from registry.models import (
 )
 from registry.models.accounts.people import select_display_name
 from registry.models.monitoring.health import Health
-from registry.services.monitoring import outages
+from registry.services.monitoring import outages, paging
 from registry.telemetry.current import Reading
 
 TABS = {
@@ -101,6 +101,9 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
         "list_outage_cards": lambda: list_outage_cards(integration, get_health(integration).readings, by=by),
+        "may_page": lambda: (
+            integration.in_force and paging.may_page_for_outage(integration.slug, integration.in_force.record)
+        ),
         # It costs a query, which few pages need.
         "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],

@@ -19,6 +19,7 @@ from registry.design.record import SECTIONS
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, roll_backs, safeguard
 from registry.services.live.board import EnvironmentStatus
+from registry.services.monitoring import effects, minutes
 
 MAX_INSTANCES = 50
 MAX_ALERTS = 10
@@ -99,11 +100,17 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
             breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
     traffic = {row.contract: row for row in board.load_traffic(integration, environment)}
+    minutes_by_contract = minutes.load(integration.pk, environment.pk)
+    contracts = []
+    for name in sorted({*breakers, *traffic}):
+        action_result = effects.describe_result(selected.release, minutes_by_contract.get(name, []))
+        contracts.append((name, breakers.get(name, []), traffic.get(name), action_result))
     return {
+        "rates": effects.measure_rates(minutes_by_contract.values()),
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
         "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
-        "contracts": [(name, breakers.get(name, []), traffic.get(name)) for name in sorted({*breakers, *traffic})],
+        "contracts": contracts,
     }
 
 

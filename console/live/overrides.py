@@ -25,6 +25,8 @@ from registry.delivery.overrides import apply_patch, merge_patches
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Release
 from registry.services.live import overrides, releases
+from registry.services.monitoring import effects
+from registry.services.monitoring import minutes as reported_minutes
 from registry.support.errors import DomainError
 
 DURATION_CHOICES = (
@@ -124,10 +126,17 @@ def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], ac
         return _confirm(request, new_override, f"{done} in {environment.name}")
 
     contract = request.GET.get("contract", "")
+    minutes_by_contract = reported_minutes.load(integration.pk, environment.pk)
+    sentences = [explain_missing_instances(integration, environment)]
+    for name in names:
+        rates = effects.measure_rates([minutes_by_contract.get(name, [])])
+        if len(names) > 1:
+            sentences.append(f"{name}:")
+        sentences.append(rates.retry_effect if "retry" in parts else rates.breaker_effect)
     duration = "For 1 hour, unless someone ends the override. Then the design is served again."
     page = {
         "title": f"{action} in {environment.name}",
-        "lead": f"{explain_missing_instances(integration, environment)} {duration}".strip(),
+        "lead": " ".join([*sentences, duration]).strip(),
         "button": action,
         "crumb": form_pages.Link(integration.name, reverse("live", args=[slug], query=request.GET)),
     }

@@ -1,23 +1,37 @@
-"""An outage as the banner and *Problems* show it, with the one action that can help."""
+"""An outage as the banner and *Problems* show it, with the possible actions and their effects (ADR 53)."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from datetime import timedelta
 
 from django.urls import reverse
 
 from console.forms.form_pages import Link
 from registry.access import permissions
 from registry.models import Integration, Person
+from registry.services.monitoring import effects
 from registry.services.monitoring.outages import Caller, Outage
 
+MAX_CALLERS = 3
+"""The actions of further callers are on their *Live settings*."""
 _EMAIL_ADDRESS = re.compile(r"[\w.+-]+@[\w.-]*\w")
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    label: str
+    url: str
+    effect: str
+    caller: Caller
+    comes_first: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Card:
     outage: Outage
-    action: Link | None
+    actions: list[Action]
+    contact: Link | None
 
     @property
     def title(self) -> str:
@@ -46,39 +60,71 @@ def build_cards(outages: Iterable[Outage], *, by: Person) -> list[Card]:
     may_override = bool(broken) and permissions.may_override(by)
     cards = []
     for outage in broken:
-        action = _offer_roll_back(outage) if may_release else None
-        if action is None and may_override:
-            action = next(filter(None, map(_offer_override, outage.callers)), None)
-        cards.append(Card(outage, action or _offer_contact(outage)))
+        actions: list[Action] = []
+        callers = [caller for caller in outage.callers if _follows_settings(caller)]
+        if may_release:
+            actions += _offer_roll_back(outage)
+        for caller in callers[:MAX_CALLERS]:
+            if may_override:
+                actions += _offer_overrides(caller)
+                actions += _offer_end(outage, caller)
+        actions.sort(key=lambda action: not action.comes_first)
+        cards.append(Card(outage, actions, _offer_contact(outage)))
     return cards
 
 
-def _offer_roll_back(outage: Outage) -> Link | None:
+def _follows_settings(caller: Caller) -> bool:
+    if not caller.settings or caller.integration.state == Integration.State.RETIRED:
+        return False
+    return caller.has_sdk or caller.is_forced_open
+
+
+def _offer_roll_back(outage: Outage) -> Iterator[Action]:
     earlier = outage.earlier_release
     for caller in outage.callers:
         if earlier and caller.has_sdk and caller.integration.pk == earlier.integration_id:
-            return Link(
-                f"Roll back to {earlier.revision.version}", build_url("roll-back", caller, to=str(earlier.number))
-            )
-    return None
+            url = build_url("roll-back", caller, to=str(earlier.number))
+            effect = "The settings from before the failures apply again."
+            yield Action(f"Roll back to {earlier.revision.version}", url, effect, caller)
+            return
 
 
-def _offer_override(caller: Caller) -> Link | None:
-    """Settings only help a caller that is known to follow them."""
-    is_retired = caller.integration.state == Integration.State.RETIRED
-    if not caller.has_sdk or not caller.settings or caller.is_forced_open or is_retired:
-        return None
+def _offer_overrides(caller: Caller) -> Iterator[Action]:
+    if caller.is_forced_open:
+        return
     reading = caller.reading
+    rates = effects.measure_rates([caller.minutes])
+
+    def offer(label: str, page: str, effect: str) -> Action:
+        return Action(label, build_url(page, caller, contract=reading.contract), effect, caller)
+
     policies = (caller.settings, *caller.settings.get("operations", ()))
+    if any(policy.get("retry", {}).get("max_retries") for policy in policies):
+        yield offer("Stop retries", "stop-retries", rates.retry_effect)
     if reading.cause == "cut_off":
-        label, page = "Change the timeout", "override-new"
-    elif reading.cause == "rejected" and not reading.open_breakers:
-        label, page = "Change the limit", "override-new"
-    elif any(policy.get("retry", {}).get("max_retries") for policy in policies):
-        label, page = "Stop retries", "stop-retries"
-    else:
-        label, page = "Open the breaker", "open-breaker"
-    return Link(label, build_url(page, caller, contract=reading.contract))
+        effect = "A longer one only helps if the provider still answers. A shorter one frees the callers sooner."
+        yield offer("Change the timeout", "override-new", effect)
+    if _hits_own_limit(caller):
+        yield offer("Change the limit", "override-new", "A higher one sends the rejected calls to the provider.")
+    yield offer("Open the breaker", "open-breaker", rates.breaker_effect)
+
+
+def _hits_own_limit(caller: Caller) -> bool:
+    return caller.reading.cause == "rejected" and not caller.reading.open_breakers
+
+
+def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
+    release = caller.release
+    if release is None or release.override_id is None:
+        return
+    effect = "The approved settings apply again."
+    if caller.is_forced_open:
+        effect = "Calls are sent to the provider again, with the approved settings."
+    # The start of the failures is only known to the minute.
+    began_before = release.released_at < outage.since + timedelta(minutes=1)
+    may_be_cause = caller.is_forced_open or began_before or _hits_own_limit(caller)
+    url = reverse("override", args=[caller.integration.slug, release.override_id])
+    yield Action("End override", url, effect, caller, comes_first=may_be_cause)
 
 
 def _offer_contact(outage: Outage) -> Link | None:

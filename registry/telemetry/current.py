@@ -76,6 +76,8 @@ class Reading:
     environment_id: int = 0
     open_breakers: int = 0
     breakers: int = 0
+    rejected: int = 0
+    """The failed calls that the caller's own breaker or limits didn't send."""
 
     @property
     def starts_at(self) -> datetime:
@@ -223,6 +225,7 @@ def add_up(readings: Sequence[Reading]) -> Reading:
         worst,
         calls=sum(reading.calls for reading in readings),
         failed=sum(reading.failed for reading in readings),
+        rejected=sum(reading.rejected for reading in readings),
         doubt=worst.doubt or max(reading.doubt for reading in readings),
         open_breakers=sum(reading.open_breakers for reading in readings),
         breakers=sum(reading.breakers for reading in readings),

@@ -33,11 +33,12 @@ def find_window_start(now_s: float) -> float:
     return (now_s - WINDOW_S) // 60 * 60
 
 
-def read_minutes(minutes: Sequence[Minute], starts_s: float, ends_s: float) -> Reading:
+def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float = 0) -> Reading:
     """`minutes` has the newest first."""
     reading = Reading(starts_s, ends_s, source=SDK)
     reading.calls = sum(minute.attempted for minute in minutes)
     reading.failed = sum(minute.failed for minute in minutes)
+    reading.rejected = sum(minute.rejected for minute in minutes)
     reading.good_streak = sum(minute.attempted for minute in takewhile(lambda minute: not minute.is_failing, minutes))
     latest = next((minute for minute in minutes if is_failing_share(minute.failures, minute.calls)), None)
     if latest:

@@ -2,7 +2,7 @@
 
 import itertools
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from registry.design.quantities.plurals import format_count
@@ -53,6 +53,9 @@ class LiveState:
     """By queue, the number of messages that wait."""
     failures: Mapping[str, str] = field(default_factory=dict)
     """By contract that is broken now, its figure."""
+    stopped_retries: Collection[str] = ()
+    """The contracts whose retries an override has stopped."""
+    pages_nobody: bool = False
 
 
 NO_LIVE_STATE = LiveState({}, {})
@@ -188,7 +191,10 @@ class _Drawing:
                 )
             keys.append(self._place(f"{side} breaker", node, row))
             self.alerting.append((node.key, contract))
-        if facts := summarize_retry(contract.policy.retry):
+        facts = summarize_retry(contract.policy.retry)
+        if contract.name in self.live_state.stopped_retries:
+            facts = ["no retries", "(override)"]
+        if facts:
             node = Node(f"retry {row}", "is-retry", "Retry handler", tuple(facts))
             keys.append(self._place(f"{side} retry", node, row))
         return tuple(keys)
@@ -312,6 +318,8 @@ class _Drawing:
             return None
         left, right = zones.get("integration") or next(iter(zones.values()))
         node = Node("alert", "is-alert", self.flow.alert, shape="pill")
+        if self.live_state.pages_nobody:
+            node = Node("alert", "is-alert", "Nobody is paged", shape="pill")
         width = max(
             min(node.preferred_width, 220.0), 150.0, right - left - 2 * TRACK if "integration" in zones else 0.0
         )

@@ -128,6 +128,9 @@ def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
         reading = reported.read_minutes(minutes, starts_s, reported_s.get(place[0], minutes[0].starts_s + 60))
         attempts = reading.calls + sum(minute.retries for minute in minutes)
         observed = readings.get(place)
+        if observed and observed.failed and reading.cause == "error" and observed.cause in ("error", "unanswered"):
+            # SDKs don't report how a call failed.
+            reading.cause, reading.status = observed.cause, observed.status
         # While few instances have an SDK, telemetry knows more.
         if observed is None or 2 * attempts >= observed.calls or reading.rank[:2] > observed.rank[:2]:
             readings[place] = reading

@@ -148,6 +148,23 @@ def load(integration: Integration, environment: Environment, period: Period, all
     return History(values_by_time, sorted({point.source or SDK for point in points if point.calls is not None}))
 
 
+def load_traffic_since(integration: Integration, environment: Environment, start: datetime) -> Values:
+    """Return the figures of all calls from the sample that is nearest to `start`."""
+    recent = _select_points(integration, environment, PERIODS["hour"]).filter(
+        sampled_at__gte=start - timedelta(seconds=30)
+    )
+    points = list(recent.exclude(calls=None).order_by("starts_at"))
+    alike = [point for point in points if bool(point.source) == bool(points[-1].source)]
+    if not alike:
+        return {}
+    first, last = alike[0], alike[-1]
+    if first.sampled_at > start + timedelta(seconds=30) and _is_first(first):
+        first = HealthPoint(sampled_at=start, calls=0, source=first.source, latency=[0] * len(last.latency or ()))
+    if first is last:
+        return {}
+    return compute_traffic(last, first)
+
+
 def _is_first(point: HealthPoint) -> bool:
     """Whether its totals began at zero in its interval. Older points of short intervals may have been deleted."""
     points = HealthPoint.objects.filter(integration=point.integration_id, environment=point.environment_id)

@@ -20,13 +20,13 @@ from registry.models import (
     LivePeriod,
     Release,
     System,
-    TrafficMinute,
     contacts,
     sql,
 )
 from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
+from registry.services.monitoring import effects, minutes
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading
 
@@ -58,6 +58,11 @@ class Caller:
     provider: System
     """These two are unsaved if the catalog doesn't have them."""
     release: Release | None = None
+    minutes: list[reported.Minute] = field(default_factory=list)
+
+    @property
+    def action_result(self) -> str:
+        return effects.describe_result(self.release, self.minutes)
 
     @cached_property
     def settings(self) -> dict[str, Any]:
@@ -120,7 +125,13 @@ class Outage:
         caller = self.callers[0]
         if caller.is_forced_open and caller.reading.open_breakers:
             return "An override holds the breaker open."
-        return caller.reading.describe_cause(caller.timeouts_ms)
+        reading = caller.reading
+        cause = reading.describe_cause(caller.timeouts_ms)
+        if reading.rejected and reading.cause != "rejected":
+            cause += (
+                f" The caller's own breaker or limits caused {reading.rejected:,} of the {reading.failed:,} failures."
+            )
+        return cause
 
 
 def list_troubled_callers() -> list[Caller]:
@@ -198,7 +209,7 @@ def group_by_provider(callers: Iterable[Caller], preferred: Environment | None =
     if not failing:
         return []
     _add_releases(failing)
-    _add_reported_starts([caller for caller in failing if caller.reading.source == SDK])
+    _add_minutes([caller for caller in failing if caller.has_sdk])
     by_place: dict[tuple[str, int], Outage] = {}
     for caller in failing:
         place = caller.provider.slug, caller.environment.pk
@@ -230,16 +241,16 @@ def _add_releases(callers: list[Caller]) -> None:
         caller.release = by_place.get((caller.integration.pk, caller.environment.pk))
 
 
-def _add_reported_starts(callers: list[Caller]) -> None:
-    rows = TrafficMinute.objects.filter(_match_callers(callers)).order_by("-minute")
-    columns = ("integration", "environment", "contract", "minute", *reported.Minute._fields[1:])
-    minutes_by_place = defaultdict(list)
-    for integration_id, environment_id, contract, minute, *counts in rows.values_list(*columns):
-        minutes_by_place[integration_id, environment_id, contract].append(reported.Minute(minute.timestamp(), *counts))
+def _add_minutes(callers: list[Caller]) -> None:
+    """Add the reported calls, and from them the start of the failures."""
+    integration_ids = {caller.integration.pk for caller in callers}
+    minutes_by_place = minutes.load_many(integration_ids, {caller.environment.pk for caller in callers})
     for caller in callers:
         reading = caller.reading
-        minutes = minutes_by_place[caller.integration.pk, caller.environment.pk, reading.contract]
-        since_s = reported.find_failing_since(minutes) if reading.has_many_failures else 0
+        caller.minutes = minutes_by_place[caller.integration.pk, caller.environment.pk].get(reading.contract, [])
+        if reading.source != SDK or not reading.has_many_failures:
+            continue
+        since_s = reported.find_failing_since(caller.minutes)
         # Within that minute, the opening of a breaker is the more exact time.
         if since_s and not 0 < reading.failing_since_s < since_s + 60:
             reading.failing_since_s = since_s

@@ -182,7 +182,9 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     assert page.context["rows"] == []
     assert "It answers with status 500. Order Service : 40 % of 500 calls failed" in text(page)
     assert "Call team Payments" in text(page)
-    assert [card.action.label for card in page.context["cards"]] == ["Write to them"], "no SDK would follow an override"
+    assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Write to them", [])], (
+        "no SDK would follow an override"
+    )
 
 
 @pytest.mark.slow
@@ -192,7 +194,7 @@ def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zo
     page = text(browse(oncall).get("/problems/"))
     assert f"Calls hit the read timeout of 2 s. Just before: {approved.name} 1.1" in page
     (card,) = list_cards(zoe)
-    assert card.action.label == "Roll back to 1.0" and browse(zoe).get(card.action.url).status_code == 200
+    assert card.actions[0].label == "Roll back to 1.0" and browse(zoe).get(card.actions[0].url).status_code == 200
 
 
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
