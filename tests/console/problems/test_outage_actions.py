@@ -1,0 +1,141 @@
+"""What an outage says about its actions is judged by the calls that the test's own service made."""
+
+import re
+from collections import Counter
+from datetime import timedelta
+
+import pytest
+from django.utils import timezone
+
+from registry.models import LeftOutCalls, Notice
+from registry.services.live import overrides
+from registry.services.live.instances import Breaker, Counters
+from registry.services.monitoring import health_history
+from tests import landscape
+from tests.console.browsing import browse, text
+from tests.reporting import SLUG, send_report
+from tests.telemetry import Calls, list_entries, observe
+
+pytestmark = pytest.mark.slow
+OVERVIEW = f"/integrations/{SLUG}/"
+LIVE = f"{OVERVIEW}live/"
+
+
+class Service:
+    """Reports every 30 seconds, and moves the clock."""
+
+    def __init__(self):
+        self.now = self.started_at = timezone.now().replace(second=10) + timedelta(minutes=1)
+        self.totals: Counter[str] = Counter()
+
+    def run(self, minutes, breaker="closed", **per_minute):
+        since = self.now
+        for _ in range(round(2 * minutes)):
+            self.now += timedelta(seconds=30)
+            self.totals.update({name: count // 2 for name, count in per_minute.items()})
+            good, bad, slow = self.totals["good"], self.totals["bad"], self.totals["slow"]
+            latency = (0, 0, 0, good + bad - slow, 0, 0, 0, slow, *[0] * 6)
+            others = [self.totals[name] for name in ("retries", "rejected", "timeouts")]
+            counters = {"payments-api": Counters(good + bad, bad, others[0], others[1], others[2], latency)}
+            send_report(
+                started_at=self.started_at, counters=counters, breakers={"payments-api": Breaker(breaker, since)}
+            )
+            health_history.sample()
+
+
+@pytest.fixture
+def service(approved, monkeypatch):
+    service = Service()
+    monkeypatch.setattr(timezone, "now", lambda: service.now)
+    return service
+
+
+def list_actions(person):
+    [card] = browse(person).get("/problems/").context["cards"]
+    return [action.label for action in card.actions]
+
+
+@pytest.mark.parametrize("minutes", [2, 2.5])
+def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes):
+    service.run(2, good=240)
+    service.run(minutes, good=166, bad=74, retries=90)
+    browser = browse(oncall)
+    for url in (OVERVIEW, "/problems/", f"{LIVE}open-breaker/"):
+        assert "The 166 calls a minute that succeed now will fail too." in text(browser.get(url))
+    assert "spared 90 requests a minute" in text(browser.get(f"{LIVE}stop-retries/"))
+    assert "Open the breaker: The 166 calls" in text(browser.get(LIVE))
+    assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
+
+
+@pytest.mark.parametrize("minutes", [3, 3.5])
+def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
+    service.run(minutes, "open", bad=20, rejected=220)
+    browser = browse(oncall)
+    assert f"limits caused {220 * minutes:.0f} of the {240 * minutes:.0f} failures" in text(browser.get(OVERVIEW))
+    browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
+    assert "Since: no figure yet." in text(browser.get(OVERVIEW))
+    service.run(2, good=166, bad=74)
+    overview = text(browser.get(OVERVIEW))
+    assert "The minute before: 100 % of 240 calls failed. Since: 31 % of" in overview
+    assert "Retry handler no retries" in overview
+    assert list_actions(oncall) == ["Open the breaker", "End override"]
+    service.run(2, good=240)
+    live_page = text(browser.get(LIVE))
+    assert "fail in Production" not in live_page and "The minute before: 100 %" in live_page
+
+
+@pytest.mark.parametrize(
+    ("values", "outcomes"),
+    [
+        ({"circuit_breaker": {"forced": "open"}}, {"breaker": "forced_open", "rejected": 240}),
+        ({"retry": {"attempt_timeout_ms": 1_000}}, {"bad": 240, "timeouts": 240}),
+    ],
+)
+def test_ending_the_override_that_causes_failures_comes_first(service, approved, catalog, oncall, values, outcomes):
+    service.run(1, good=240)
+    patch = {"contracts": {"payments-api": values}}
+    overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Drill", by=oncall)
+    service.run(1, **outcomes)
+    assert list_actions(oncall)[0] == "End override"
+
+
+@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, range(500, 1_001)), (7, range(25, 51))])
+def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99_range):
+    service.run(1, good=240, slow=240)
+    service.run(fast_minutes, good=240)
+    [p99_ms] = re.findall(r"Latency p99 (\d+) ms", text(browse(oncall).get(OVERVIEW)))
+    assert int(p99_ms) in p99_range
+
+
+class TestPaging:
+    @pytest.fixture
+    def design_document(self, channel):
+        document = landscape.build_document(sla={"availability_percent": 99.9}, topology={"alert_system": "Pager"})
+        document["monitoring"] = {"alert_routes": [{"condition": "all", "channel": channel, "target": "checkout"}]}
+        return document
+
+    @pytest.mark.parametrize(("channel", "count"), [("slack", 2), ("pagerduty", 0)])
+    def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, count):
+        service.run(1, bad=240)
+        assert text(browse(oncall).get(OVERVIEW)).count("Nobody is paged") == count
+
+
+def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
+    observe(Calls(failure_share=0.4))
+    notice = Notice.objects.get(person=cora, kind="observation.started")
+    assert notice.title == f"Outage in Production: {approved.name}"
+    assert notice.text.startswith("payments-api: 40 % of 500 calls failed from ")
+
+
+def test_telemetry_adds_the_status_that_an_sdk_does_not_report(service, oncall):
+    service.run(2, good=100, bad=100)
+    observe(Calls(failure_share=0.5))
+    assert "It answers with status 500. Order Service : 50 % of 400" in text(browse(oncall).get(OVERVIEW))
+
+
+def test_calls_to_the_registry_need_no_design(approved, settings):
+    settings.PUBLIC_URL = "http://tools.example:8000"
+    settings.ALLOWED_HOSTS = ["tools.example", "registry-web"]
+    observe(*(Calls(server=name) for name in ("tools.example:8000", "registry-web:8000", "tools.example:9000")))
+    assert list_entries("undesigned", "provider") == ["tools.example:9000"]
+    assert LeftOutCalls.objects.filter(reason__contains="registry itself").count() == 2
