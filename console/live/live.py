@@ -106,7 +106,6 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         action_result = effects.describe_result(selected.release, minutes_by_contract.get(name, []))
         contracts.append((name, breakers.get(name, []), traffic.get(name), action_result))
     return {
-        "rates": effects.measure_rates(minutes_by_contract.values()),
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
         "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],

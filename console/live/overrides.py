@@ -129,7 +129,7 @@ def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], ac
     minutes_by_contract = reported_minutes.load(integration.pk, environment.pk)
     sentences = [explain_missing_instances(integration, environment)]
     for name in names:
-        rates = effects.measure_rates([minutes_by_contract.get(name, [])])
+        rates = effects.measure_rates(minutes_by_contract.get(name, []))
         if len(names) > 1:
             sentences.append(f"{name}:")
         sentences.append(rates.retry_effect if "retry" in parts else rates.breaker_effect)

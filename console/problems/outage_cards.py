@@ -93,7 +93,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if caller.is_forced_open:
         return
     reading = caller.reading
-    rates = effects.measure_rates([caller.minutes])
+    rates = effects.measure_rates(caller.minutes)
 
     def offer(label: str, page: str, effect: str) -> Action:
         return Action(label, build_url(page, caller, contract=reading.contract), effect, caller)

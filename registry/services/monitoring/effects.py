@@ -1,6 +1,6 @@
 """What an action in an outage will do to the calls that SDKs report, and what it did."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
@@ -42,25 +42,20 @@ class Rates:
         return f"{relief} Calls that need a retry will fail."
 
 
-def measure_rates(contracts: Iterable[Sequence[Minute]]) -> Rates:
-    """Add up the contracts. The outcomes are those of the newest calls, because an action may have changed them."""
+def measure_rates(minutes: Sequence[Minute]) -> Rates:
+    """The outcomes are those of the newest calls, because an action may have changed them."""
     now_s = timezone.now().timestamp()
-    rates = Rates()
-    for minutes in contracts:
-        recent = [minute for minute in minutes if minute.attempted and minute.starts_s > now_s - WINDOW_S]
-        if not recent:
-            continue
-        calls = successes = retries = 0
-        for minute in recent[:2]:
-            if calls < FEW_CALLS:
-                calls += minute.attempted
-                successes += minute.attempted - minute.failed
-                retries += minute.retries
-        load = _measure_load(recent, now_s)
-        rates.calls += load
-        rates.successes += load * successes / calls
-        rates.retries += load * retries / calls
-    return rates
+    recent = [minute for minute in minutes if minute.attempted and minute.starts_s > now_s - WINDOW_S]
+    if not recent:
+        return Rates()
+    calls = successes = retries = 0
+    for minute in recent[:2]:
+        if calls < FEW_CALLS:
+            calls += minute.attempted
+            successes += minute.attempted - minute.failed
+            retries += minute.retries
+    load = _measure_load(recent, now_s)
+    return Rates(load, load * successes / calls, load * retries / calls)
 
 
 def _measure_load(minutes: Sequence[Minute], now_s: float) -> float:

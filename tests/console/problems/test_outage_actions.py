@@ -60,10 +60,9 @@ def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes)
     service.run(2, good=240)
     service.run(minutes, good=166, bad=74, retries=90)
     browser = browse(oncall)
-    for url in (OVERVIEW, "/problems/", f"{LIVE}open-breaker/"):
+    for url in (OVERVIEW, LIVE, "/problems/", f"{LIVE}open-breaker/"):
         assert "The 166 calls a minute that succeed now will fail too." in text(browser.get(url))
     assert "spared 90 requests a minute" in text(browser.get(f"{LIVE}stop-retries/"))
-    assert "Open the breaker: The 166 calls" in text(browser.get(LIVE))
     assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
 
 
