@@ -32,8 +32,17 @@ from api.live import (
     versions,
     xds,
 )
-from api.monitoring import alerts, badge, health, metrics, pacts, rendered_files, scenario_results, synthetic_checks
-from api.observations import observations
+from api.monitoring import (
+    alerts,
+    badge,
+    health,
+    metrics,
+    observations,
+    pacts,
+    rendered_files,
+    scenario_results,
+    synthetic_checks,
+)
 from api.review import threads, verification
 
 register_converter(converters.SlugConverter, "name")

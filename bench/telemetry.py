@@ -26,7 +26,7 @@ import sys, time
 from datetime import UTC, datetime
 from django.db import connection
 from registry.models import Environment, TelemetryServer
-from registry.services.observations import comparing, reading
+from registry.services.monitoring.observations import comparing, reading
 def read_clock():
     with open(f"/proc/{connection.connection.info.backend_pid}/schedstat") as counter:
         return time.process_time() + int(counter.read().split()[0]) / 1e9

@@ -30,8 +30,8 @@ from console.dead_letters import (
 from console.error_pages import render_error
 from console.live import overrides, releases, rollouts
 from console.monitoring import synthetic_checks
-from console.observations import actions as observation_actions
-from console.observations import calls, telemetry
+from console.monitoring.observations import actions as observation_actions
+from console.monitoring.observations import calls, telemetry
 from console.requests import PageRequest, View
 from console.review import quick_change, review, submit, threads
 from console.set_up import invitation, organisation, reviews

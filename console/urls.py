@@ -79,10 +79,10 @@ from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
 from console.monitoring import synthetic_checks
+from console.monitoring.observations import actions as observation_actions
+from console.monitoring.observations import calls as observed_calls
+from console.monitoring.observations import telemetry
 from console.notifications import delegations, notices, webhooks
-from console.observations import actions as observation_actions
-from console.observations import calls as observed_calls
-from console.observations import telemetry
 from console.problems import own_state
 from console.problems import page as problems
 from console.requests import View

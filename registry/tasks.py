@@ -39,8 +39,8 @@ from registry.services.monitoring import (
     service_levels,
     synthetic_runs,
 )
+from registry.services.monitoring.observations import comparing, past, reading
 from registry.services.notifications import deliveries, token_expiry
-from registry.services.observations import comparing, past, reading
 from registry.services.operations import clean_up
 from registry.services.review import obstacles, reminders
 

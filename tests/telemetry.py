@@ -19,7 +19,7 @@ from django.utils import timezone
 
 from registry.formats.monitoring.telemetry import DISCOVERY
 from registry.models import Environment, Observation, Person, TelemetryServer
-from registry.services.observations import comparing, reading, servers
+from registry.services.monitoring.observations import comparing, reading, servers
 from server.launching.ports import find_free_port
 from server.supervise import is_responding
 from tests.programs import find_program

@@ -23,7 +23,7 @@ from registry.models import Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
-from registry.services.observations.estimates import load_estimates
+from registry.services.monitoring.observations.estimates import load_estimates
 from registry.telemetry.estimates import Estimate
 
 OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)

@@ -28,7 +28,7 @@ from registry.models.contacts import Contact, list_contacts
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.monitoring import paging, waiting_letters
-from registry.services.observations.estimates import load_estimates
+from registry.services.monitoring.observations.estimates import load_estimates
 from registry.telemetry.current import Reading
 
 MAX_ALERTS = 5

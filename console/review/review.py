@@ -38,7 +38,7 @@ from registry.models import (
 from registry.services import coverage
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.observations.estimates import load_estimates
+from registry.services.monitoring.observations.estimates import load_estimates
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
 from registry.support.errors import DomainError, Invalid

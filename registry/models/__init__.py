@@ -36,7 +36,7 @@ from .dead_letters.letters import (
 )
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
-from .live.instances import Instance, InstanceReport, ProcessTotal, SharedLimit, TrafficMinute, TrafficTotal
+from .live.instances import Instance, InstanceReport, SharedLimit
 from .live.overrides import Override
 from .live.promotions import PendingPromotion
 from .live.releases import Release, ReleaseCounter
@@ -51,7 +51,7 @@ from .monitoring.observations import Measurement, Observation
 from .monitoring.scenarios import ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
-from .monitoring.traffic_snapshots import TrafficSnapshot
+from .monitoring.traffic import ProcessTotal, TrafficMinute, TrafficSnapshot, TrafficTotal
 from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage

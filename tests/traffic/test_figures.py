@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import TelemetryServer
-from registry.services.observations import past
+from registry.services.monitoring.observations import past
 from tests import telemetry
 from tests.traffic import recording, shop
 from tests.traffic.judge import Judge, find_phase

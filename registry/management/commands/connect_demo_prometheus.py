@@ -11,7 +11,7 @@ from registry.access import permissions
 from registry.demo.switchboard import LABEL_FILTER
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Person, TelemetryServer
-from registry.services.observations import servers
+from registry.services.monitoring.observations import servers
 
 
 class Command(RegistryCommand):

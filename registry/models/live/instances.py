@@ -1,4 +1,4 @@
-"""Running instances of systems, the settings they use, and the results of their calls in the last hour."""
+"""Running instances of systems, the settings they use, and the limits they share."""
 
 from datetime import datetime, timedelta
 from typing import Self
@@ -95,24 +95,6 @@ class InstanceReport(models.Model):
         indexes = (models.Index(fields=("integration", "environment", "reported_at"), name="report_of_integration"),)
 
 
-class ProcessTotal(models.Model):
-    """The totals that one process last reported about one integration, as in `InstanceReport`."""
-
-    instance_id = models.BigIntegerField()
-    """No foreign key, because the previous release deletes instances without knowing this table."""
-    started_at = models.DateTimeField()
-    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
-    reported_at = models.DateTimeField()
-    release_number = models.PositiveBigIntegerField(null=True)
-    counters = models.JSONField()
-    shares = models.JSONField()
-
-    class Meta:
-        constraints = (
-            models.UniqueConstraint(fields=("instance_id", "started_at", "integration"), name="total_once_per_process"),
-        )
-
-
 class SharedLimit(models.Model):
     """The ledger of one contract's limits, which the instances of a system share. See `registry.delivery.shares`."""
 
@@ -129,55 +111,5 @@ class SharedLimit(models.Model):
         constraints = (
             models.UniqueConstraint(
                 fields=("system", "environment", "integration", "contract"), name="shared_limit_once_per_contract"
-            ),
-        )
-
-
-class TrafficMinute(models.Model):
-    """The calls of one contract in one minute, summed over all instances. Used for charts, deleted after two hours."""
-
-    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic")
-    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
-    contract = models.CharField(max_length=300)
-    minute = models.DateTimeField()
-    calls = models.PositiveBigIntegerField(default=0)
-    failures = models.PositiveBigIntegerField(default=0)
-    retries = models.PositiveBigIntegerField(default=0)
-    rejected = models.PositiveBigIntegerField(default=0)
-    timeouts = models.PositiveBigIntegerField(default=0)
-
-    class Meta:
-        constraints = (
-            models.UniqueConstraint(
-                fields=("integration", "environment", "contract", "minute"), name="traffic_once_per_minute"
-            ),
-        )
-        indexes = (models.Index(fields=("minute",), name="traffic_by_minute"),)
-
-
-class TrafficTotal(models.Model):
-    """All calls of one contract since its first report, summed over all instances. Published as metrics, which need
-    totals that only increase.
-    """
-
-    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic_totals")
-    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
-    contract = models.CharField(max_length=300)
-    calls = models.PositiveBigIntegerField(default=0)
-    failures = models.PositiveBigIntegerField(default=0)
-    retries = models.PositiveBigIntegerField(default=0)
-    rejected = models.PositiveBigIntegerField(default=0)
-    timeouts = models.PositiveBigIntegerField(default=0)
-    attempts = models.PositiveBigIntegerField(default=0, db_default=0)
-    failed_attempts = models.PositiveBigIntegerField(default=0, db_default=0)
-    latency = ArrayField(models.BigIntegerField(), default=list)
-    """The number of calls in each bucket of LATENCY_BUCKETS_MS, the number of slower calls, and the sum in
-    milliseconds. Empty if no instance reports it.
-    """
-
-    class Meta:
-        constraints = (
-            models.UniqueConstraint(
-                fields=("integration", "environment", "contract"), name="traffic_total_once_per_contract"
             ),
         )

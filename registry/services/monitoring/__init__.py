@@ -1,1 +1,1 @@
-"""Monitors the registry itself, and stores the results of test scenarios."""
+"""How integrations are doing: the history of their calls, outages, alerts and checks."""

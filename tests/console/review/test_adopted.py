@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Integration, Observation, SignOff, Team
 from registry.services.authoring import revisions
-from registry.services.observations import adopting
+from registry.services.monitoring.observations import adopting
 from tests.change_sets import steps
 from tests.console.browsing import browse, text
 from tests.telemetry import Calls, observe

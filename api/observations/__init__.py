@@ -1,1 +1,0 @@
-"""Endpoints that compare designs with what runs."""

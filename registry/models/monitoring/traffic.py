@@ -1,0 +1,90 @@
+"""The calls that SDKs report."""
+
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+
+
+class ProcessTotal(models.Model):
+    """The totals that one process last reported about one integration, as in `InstanceReport`."""
+
+    instance_id = models.BigIntegerField()
+    """No foreign key, because the previous release deletes instances without knowing this table."""
+    started_at = models.DateTimeField()
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
+    reported_at = models.DateTimeField()
+    release_number = models.PositiveBigIntegerField(null=True)
+    counters = models.JSONField()
+    shares = models.JSONField()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("instance_id", "started_at", "integration"), name="total_once_per_process"),
+        )
+
+
+class TrafficMinute(models.Model):
+    """The calls of one contract in one minute, summed over all instances. Used for charts, deleted after two hours."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=300)
+    minute = models.DateTimeField()
+    calls = models.PositiveBigIntegerField(default=0)
+    failures = models.PositiveBigIntegerField(default=0)
+    retries = models.PositiveBigIntegerField(default=0)
+    rejected = models.PositiveBigIntegerField(default=0)
+    timeouts = models.PositiveBigIntegerField(default=0)
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("integration", "environment", "contract", "minute"), name="traffic_once_per_minute"
+            ),
+        )
+        indexes = (models.Index(fields=("minute",), name="traffic_by_minute"),)
+
+
+class TrafficTotal(models.Model):
+    """All calls of one contract since its first report, summed over all instances. Published as metrics, which need
+    totals that only increase.
+    """
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic_totals")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=300)
+    calls = models.PositiveBigIntegerField(default=0)
+    failures = models.PositiveBigIntegerField(default=0)
+    retries = models.PositiveBigIntegerField(default=0)
+    rejected = models.PositiveBigIntegerField(default=0)
+    timeouts = models.PositiveBigIntegerField(default=0)
+    attempts = models.PositiveBigIntegerField(default=0, db_default=0)
+    failed_attempts = models.PositiveBigIntegerField(default=0, db_default=0)
+    latency = ArrayField(models.BigIntegerField(), default=list)
+    """The number of calls in each bucket of LATENCY_BUCKETS_MS, the number of slower calls, and the sum in
+    milliseconds. Empty if no instance reports it.
+    """
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("integration", "environment", "contract"), name="traffic_total_once_per_contract"
+            ),
+        )
+
+
+class TrafficSnapshot(models.Model):
+    """The total of one contract at one time: every hour for two days, and every day for a month."""
+
+    total = models.ForeignKey(TrafficTotal, on_delete=models.CASCADE, related_name="snapshots", db_index=False)
+    at = models.DateTimeField()
+    calls = models.PositiveBigIntegerField()
+    failures = models.PositiveBigIntegerField()
+    rejected = models.PositiveBigIntegerField()
+    latency = ArrayField(models.BigIntegerField(), default=list)
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("total", "at"), name="traffic_snapshot_once"),)
+        indexes = (models.Index(fields=("at",), name="traffic_snapshot_by_time"),)
