@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from conftest import Connect, connect_without_threads, wait_until
 from sdk_contract.provider import Provider
 from sdk_contract.registry import INTEGRATION, TOKEN, Registry
@@ -67,6 +68,36 @@ def test_each_forked_process_follows_the_settings(registry: Registry, provider: 
     assert not ports & {request.port for request in provider.seen if "after" in request.path}, (
         "a connection has one owner"
     )
+
+
+IDLE_CHILD = """
+import ctypes, os, sys
+from integration_registry import Registry
+registry = Registry(sys.argv[1], sys.argv[2], report=False)
+# Without its threads, the parent holds no lock of the interpreter at the fork.
+integration = registry._get_or_create(sys.argv[3])
+registry.turn()
+if FORK() == 0:
+    print("forked", flush=True)
+    sys.stdin.readline()
+    print(integration.settings.release, flush=True)
+    os._exit(0)
+os.wait()
+"""
+
+
+@pytest.mark.parametrize("fork", ["os.fork", "ctypes.PyDLL(None).fork"], ids=["with hooks", "without hooks"])
+def test_an_idle_child_begins_with_the_current_settings(registry: Registry, fork: str) -> None:
+    registry.publish(1)
+    source = Path(sys.modules["integration_registry"].__file__ or "").parents[1]
+    command = [sys.executable, "-c", IDLE_CHILD.replace("FORK", fork), registry.url, TOKEN, INTEGRATION]
+    environment = os.environ | {"PYTHONPATH": str(source)}
+    with subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment
+    ) as process:
+        assert process.stdout and process.stdout.readline() == "forked\n"
+        registry.publish(2)
+        assert process.communicate("\n", timeout=30)[0] == "2\n"
 
 
 def test_process_forked_during_a_request_polls_by_itself(registry: Registry, connect: Connect) -> None:

@@ -95,4 +95,4 @@ def test_command_names_the_extra_if_it_is_missing(monkeypatch, capsys):
     monkeypatch.delitem(sys.modules, "integration_registry.mcp_server")
     monkeypatch.setitem(sys.modules, "mcp.server.mcpserver", None)
     assert main(["mcp", "--url", "http://127.0.0.1"]) == 2
-    assert "integration-registry-sdk[mcp]" in capsys.readouterr().err
+    assert "pip install 'mcp>=2.4,<3'" in capsys.readouterr().err

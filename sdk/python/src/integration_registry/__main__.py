@@ -238,7 +238,7 @@ def run_mcp(remote: Remote) -> int:
     try:
         from .mcp_server import build_server
     except ImportError as error:
-        print(f"{error}. Install the extra: pip install 'integration-registry-sdk[mcp]'", file=sys.stderr)
+        print(f"{error}. Install it: pip install 'mcp>=2.4,<3'", file=sys.stderr)
         return 2
     with suppress(KeyboardInterrupt):
         build_server(remote.origin, remote.token.value).run()

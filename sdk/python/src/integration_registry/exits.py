@@ -5,20 +5,22 @@ import os
 import sys
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable
 from typing import NoReturn
 
 LAST_REPORT_S = 2.0
 """How long an exit, or `close`, waits for the registry to take the last report."""
 
-_reporters: dict[threading.Thread, Callable[[], None]] = {}
+_reporters: defaultdict[int, dict[threading.Thread, Callable[[], None]]] = defaultdict(dict)
+"""By process ID, because a forked process has none of its parent's threads."""
 _exit_at_once: Callable[[int], NoReturn] | None = None
 
 
 def watch(reporter: threading.Thread, stop: Callable[[], None]) -> None:
     """At exit, call `stop` and wait for the thread."""
     global _exit_at_once
-    _reporters[reporter] = stop
+    _reporters[os.getpid()][reporter] = stop
     # A Celery worker that stops kills its children while they are exiting.
     if celery_signals := sys.modules.get("celery.signals"):
         celery_signals.worker_process_shutdown.connect(_finish_reports)
@@ -28,7 +30,7 @@ def watch(reporter: threading.Thread, stop: Callable[[], None]) -> None:
 
 
 def forget(reporter: threading.Thread) -> None:
-    _reporters.pop(reporter, None)
+    _reporters[os.getpid()].pop(reporter, None)
 
 
 def has_crashed() -> bool:
@@ -39,7 +41,7 @@ def has_crashed() -> bool:
 def _exit_after_reports(status: int) -> NoReturn:
     assert _exit_at_once
     try:
-        if _reporters:
+        if _reporters[os.getpid()]:
             # In a signal handler, this thread may hold a lock that stopping needs.
             finisher = threading.Thread(target=_finish_reports, daemon=True)
             finisher.start()
@@ -50,12 +52,8 @@ def _exit_after_reports(status: int) -> NoReturn:
 
 @atexit.register
 def _finish_reports(**_: object) -> None:
-    reporters, ends_at = dict(_reporters), time.monotonic() + LAST_REPORT_S
+    reporters, ends_at = dict(_reporters[os.getpid()]), time.monotonic() + LAST_REPORT_S
     for stop in reporters.values():
         stop()
     for reporter in reporters:
         reporter.join(max(0.0, ends_at - time.monotonic()))
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_reporters.clear)

@@ -87,7 +87,7 @@ def open_session(
 
 def _get_base_url(outlet: Outlet, base_url: str | None) -> str:
     try:
-        return str(base_url or outlet.endpoint())
+        return outlet.choose_base_url(base_url or None)
     except errors.NoSettings as error:
         if not errors.HAS_WIDE_TYPES:
             raise

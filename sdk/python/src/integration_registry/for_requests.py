@@ -80,7 +80,7 @@ class LiveSession(requests.Session, forks.ForkAware):
         self._decode_raw = decode_raw
         outlet = integration.outlet(contract)
         self._policy = Policy(outlet, credentials)
-        self._get_base_url: Callable[[], str] = lambda: base_url or outlet.endpoint()
+        self._get_base_url: Callable[[], str] = lambda: outlet.choose_base_url(base_url or None)
         forks.watch(self)
 
     def __setstate__(self, state: dict[str, Any]) -> None:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import httpx
 
+from . import forks
 from .acceptance import Held
 from .call_state import CallState
 from .calls import Answered
@@ -60,6 +61,13 @@ class Outlet:
             return url
         where = self.integration.settings.environment or "this environment"
         raise NoSettings(f"{self.name} has no address in {where}; pass base_url=, or state one in the design record")
+
+    def choose_base_url(self, base_url: object) -> str:
+        """Return the program's own URL, or the endpoint. A forked process catches up before the call begins."""
+        if base_url is None:
+            return self.endpoint()
+        self.integration.registry.catch_up()
+        return str(base_url)
 
     def observe(self, call: CallState) -> None:
         """Count a call that has ended."""
@@ -118,7 +126,7 @@ class Integration:
     @property
     def held(self) -> Held | None:
         """The current settings with their source, or None if there are none."""
-        self.registry.start()  # does nothing if the threads run; in a forked process, the first access starts them
+        self.registry.catch_up()
         return self._follower.held
 
     @property
@@ -136,10 +144,12 @@ class Integration:
 
         Listeners run in a separate thread, one change after another. `old` is None if there were no settings before.
         """
+        self.registry.start()
         return self.listeners.add(listener)
 
     def confirmed_seconds_ago(self) -> float | None:
         """Return the seconds since the registry last answered a request for these settings, or None if it never has."""
+        self.registry.catch_up()
         at = self._follower.last_answer_at
         return None if at is None else self._clock() - at
 
@@ -188,6 +198,7 @@ class Integration:
 
     def outlet(self, contract: str) -> Outlet:
         """Return the circuit breaker, rate limits and counters of a contract."""
+        forks.reset_if_forked()
         with self._lock:
             if contract not in self._outlets:
                 self._outlets[contract] = Outlet(self, contract, self._clock)
@@ -203,6 +214,7 @@ class Integration:
         """
         text = attempt.decode("ascii", "replace") if isinstance(attempt, bytes) else str(attempt)
         if text.isascii() and text.isdigit() and len(text) <= DIGITS:
+            self.registry.start()
             self._resolved.append(int(text))
             self.registry.report_soon()
 
@@ -228,11 +240,13 @@ class Integration:
 
     def wait_for_answer(self, seconds: float) -> bool:
         """Wait for the first response or failure of the registry, and return whether it came in time."""
-        return self._follower.answered.wait(seconds)
+        self.registry.start()
+        return self.registry.wait_for(self._follower, self._follower.answered, seconds)
 
     def wait_for_settings(self, seconds: float) -> bool:
         """Wait for settings, and return whether there are any. If the token is refused, return at once."""
-        self._follower.ready.wait(seconds)
+        self.registry.start()
+        self.registry.wait_for(self._follower, self._follower.ready, seconds)
         return self._follower.held is not None
 
     @property
@@ -275,7 +289,7 @@ class Integration:
 
 
 def _build_endpoint_getter(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:
-    return outlet.endpoint if base_url is None else lambda: str(base_url)
+    return outlet.endpoint if base_url is None else lambda: outlet.choose_base_url(base_url)
 
 
 def iso(moment: datetime) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from . import forks
 from .acceptance import Held
 from .integration import Integration
 from .listeners import Listeners
@@ -36,7 +37,8 @@ class OfflineRegistry(Registry):
         follower.hold(Held(replace(parse_defaults(name, document), release=number), None, "defaults"))
 
     def start(self) -> None:
-        """Do nothing, since there is no registry to follow."""
+        """Start no threads, since there is no registry to follow."""
+        forks.reset_if_forked()
 
     def _listeners(self, name: str) -> Listeners:
         return Listeners(name, at_once=True)

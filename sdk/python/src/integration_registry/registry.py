@@ -14,7 +14,7 @@ from typing import Any, Self
 
 import httpx
 
-from . import exits, forks
+from . import exits, forks, hosts
 from .acceptance import Held
 from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
@@ -38,6 +38,8 @@ REPORT_S = 30.0
 GATHER_S = 0.05
 AWAY_S = 0.25
 """How often, in seconds, a due report checks whether the registry has answered again."""
+CATCH_UP_S = 1.0
+"""How long the first calls of a forked process wait for the registry, before they use the parent's settings."""
 MAX_NAME_LENGTH = 200
 STREAM_WELL_S = 20.0
 TOKEN_LOOK_S = 10.0
@@ -86,6 +88,7 @@ class Registry(forks.ForkAware):
         self._integrations: dict[str, Integration] = {}
         self._followers: dict[str, Follower] = {}
         self._stop = threading.Event()
+        self._has_inherited_settings = False
         self._reset_threads()
         if self._store:
             self._store.sweep()
@@ -94,6 +97,8 @@ class Registry(forks.ForkAware):
     def _reset_threads(self) -> None:
         self._threads: list[threading.Thread] = []
         self._lock = threading.Lock()
+        self._first_turn_done = threading.Event()
+        self._catch_up_ends_at = 0.0
         self._wake, self._report_due, self._stream_wake = threading.Event(), threading.Event(), threading.Event()
         self._reconnection = Reconnection(self._random)
 
@@ -111,17 +116,20 @@ class Registry(forks.ForkAware):
         return integration
 
     def integrations(self) -> list[Integration]:
+        forks.reset_if_forked()
         with self._lock:
             return list(self._integrations.values())
 
     def start(self) -> None:
         """Start the threads, unless they are running."""
-        if self._threads or self._stop.is_set() or self._access_problem:
+        forks.reset_if_forked()
+        if self._threads or self._stop.is_set() or self._access_problem or hosts.is_loading_in_uwsgi_master():
             return
         with self._lock:
             if not self._threads and self._integrations:
                 # A forked worker may have been idle for days, and the registry only trusts the totals of recent starts.
                 self.started_at = datetime.now(UTC)
+                self._catch_up_ends_at = time.monotonic() + CATCH_UP_S
                 work = [self._follow, self._listen, *([self._report] if self._reports else [])]
                 self._threads = [
                     threading.Thread(target=target, name=f"registry{target.__name__}", daemon=True) for target in work
@@ -131,14 +139,26 @@ class Registry(forks.ForkAware):
                 if self._reports:
                     exits.watch(self._threads[-1], self._stop_threads)
 
-    def close(self) -> None:
-        """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones."""
+    def catch_up(self) -> None:
+        """In a forked process, start the threads and wait briefly for them. It may have been idle for days."""
+        self.start()
+        if self._has_inherited_settings and self._threads:
+            self._first_turn_done.wait(max(0.0, self._catch_up_ends_at - time.monotonic()))
+            self._has_inherited_settings = False
+
+    def close(self, *, wait_s: float = 3.0) -> None:
+        """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones.
+
+        `wait_s` limits the whole wait, for the report and for the threads.
+        """
+        forks.reset_if_forked()
+        ends_at = time.monotonic() + wait_s
         self._stop_threads()
         if self._reports and self._threads:
-            self._threads[-1].join(timeout=exits.LAST_REPORT_S)
+            self._threads[-1].join(timeout=min(wait_s, exits.LAST_REPORT_S))
             exits.forget(self._threads[-1])
         self._remote.close()
-        ends_at = time.monotonic() + 1
+        ends_at = min(ends_at, time.monotonic() + 1)
         for thread in self._threads:
             thread.join(timeout=max(0.0, ends_at - time.monotonic()))
 
@@ -194,6 +214,7 @@ class Registry(forks.ForkAware):
         if was_closed:
             self._stop.set()
         self._reset_threads()
+        self._has_inherited_settings = bool(self._integrations)
         self.instance = _name_process(self._instance_option or socket.gethostname())
         for follower in self._followers.values():
             follower.begin_anew(self.instance)
@@ -205,7 +226,24 @@ class Registry(forks.ForkAware):
         if any(integration.listeners for integration in self._integrations.values()):
             self.start()
 
+    def wait_for(self, follower: Follower, event: threading.Event, wait_s: float) -> bool:
+        """Wait for an event of a follower. In uWSGI's master, a thread runs only for that long."""
+        if self._threads or not hosts.is_loading_in_uwsgi_master():
+            return event.wait(wait_s)
+        ends_at = time.monotonic() + wait_s
+
+        def load() -> None:
+            while not event.is_set() and not self._stop.is_set() and time.monotonic() < ends_at:
+                pause_s = follower.turn(self._clock)
+                event.wait(min(pause_s, ends_at - time.monotonic()))
+
+        loader = threading.Thread(target=load, name="registry_load", daemon=True)
+        loader.start()
+        loader.join(wait_s)
+        return event.is_set()
+
     def _get_or_create(self, name: str) -> Integration:
+        forks.reset_if_forked()
         with self._lock:
             if name not in self._integrations:
                 listeners = self._listeners(name)
@@ -255,6 +293,7 @@ class Registry(forks.ForkAware):
                 # No response may end the thread that updates the settings.
                 log.exception("an answer of the registry could not be handled")
                 wait_s = 5.0
+            self._first_turn_done.set()
             if any(follower.is_refused for follower in self._list_followers()):
                 wait_s = min(wait_s, TOKEN_LOOK_S)
             self._wake.wait(wait_s)

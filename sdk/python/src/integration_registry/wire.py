@@ -15,7 +15,7 @@ from contextvars import ContextVar
 import httpcore
 import httpx
 
-from . import forks
+from . import forks, hosts
 from .certificates import get_default_context
 
 ENDS_AT: ContextVar[float | None] = ContextVar("ends_at", default=None)
@@ -60,6 +60,7 @@ class _Stream(httpcore.NetworkStream):
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
     ) -> httpcore.NetworkStream:
         remaining = _cap_timeout(timeout, httpcore.ConnectTimeout)
+        hosts.adapt_to_gevent(ssl_context)
         encrypted = self._stream.start_tls(ssl_context, server_hostname, remaining)
         self._opened.discard(self)
         return _Stream(encrypted, self._opened, self._generation)
