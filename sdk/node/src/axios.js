@@ -2,9 +2,9 @@
 
 /** An instance of axios whose own adapter sends each attempt of a call. */
 /** @import * as api from "./api.js" */
-const http = require("node:http");
-const https = require("node:https");
-const { Readable, finished } = require("node:stream");
+const http = require("./builtins.js").http;
+const https = require("./builtins.js").https;
+const { Readable, finished } = require("./builtins.js").stream;
 const { isPipedForm, pipeToStream } = require("./bodies.js");
 const { RedirectError, TimeoutError } = require("./errors.js");
 

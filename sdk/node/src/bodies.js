@@ -2,10 +2,10 @@
 
 /** Makes a body the same in every attempt. */
 /** @import { CallOptions } from "./api.js" */
-const { Blob } = require("node:buffer");
-const { randomUUID } = require("node:crypto");
-const { PassThrough } = require("node:stream");
-const { isAnyArrayBuffer } = require("node:util/types");
+const { Blob } = require("./builtins.js").buffer;
+const { randomUUID } = require("./builtins.js").crypto;
+const { PassThrough } = require("./builtins.js").stream;
+const { isAnyArrayBuffer } = require("./builtins.js").utilTypes;
 
 /** Returns a body that the caller's later changes don't reach. @param {any} body */
 function copyBody(body) {

@@ -1,11 +1,11 @@
 "use strict";
 
 /** Notices when a request waits for one of the client's own connections, which isn't the provider's time. */
-const { AsyncLocalStorage } = require("node:async_hooks");
+const { AsyncLocalStorage } = require("./builtins.js").asyncHooks;
 
 /** @typedef {{ enterQueue(): void, leaveQueue(): void }} Listener */
 
-/** @type {AsyncLocalStorage<Listener>} */
+/** @type {import("node:async_hooks").AsyncLocalStorage<Listener>} */
 const currentListener = new AsyncLocalStorage();
 const watchedAgents = new WeakSet();
 

@@ -1,7 +1,7 @@
 "use strict";
 
 /** Reuses AbortControllers, whose signals are slow to create in Node.js 20. */
-const { getEventListeners } = require("node:events");
+const { getEventListeners } = require("./builtins.js").events;
 
 // A signal remembers each AbortSignal.any that it was part of.
 const MAX_USES = 256;

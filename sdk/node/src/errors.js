@@ -1,6 +1,6 @@
 "use strict";
 
-const { isNativeError } = require("node:util/types");
+const { isNativeError } = require("./builtins.js").utilTypes;
 
 class NoSettingsError extends Error {
   name = "NoSettingsError";

@@ -1,7 +1,7 @@
 "use strict";
 
 /** @import { PoolClient } from "./api.js" */
-const { createHash } = require("node:crypto");
+const { createHash } = require("./builtins.js").crypto;
 
 const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
 

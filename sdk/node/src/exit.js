@@ -1,7 +1,7 @@
 "use strict";
 
 /** Sends the last reports of a process that exits without closing its registries, as by `process.exit()`. */
-const { Worker } = require("node:worker_threads");
+const { Worker } = require("./builtins.js").workerThreads;
 
 /** @typedef {{ url: string, init: RequestInit }} LastRequest */
 

@@ -1,8 +1,8 @@
 "use strict";
 
 /** @import { RegistryOptions } from "./api.js" */
-const { randomBytes } = require("node:crypto");
-const { hostname } = require("node:os");
+const { randomBytes } = require("./builtins.js").crypto;
+const { hostname } = require("./builtins.js").os;
 const { sendAtExit } = require("./exit.js");
 const { Follower } = require("./follower.js");
 const { Integration } = require("./integration.js");

@@ -15,6 +15,7 @@ const MAX_BODY_BYTES = 2_000_000;
 const TIMEOUT_MS = 10_000;
 // Proxies that compress a response change its ETag.
 const HEADERS = { "user-agent": SDK, accept: "application/json", "accept-encoding": "identity" };
+const UNCACHED = { cache: "no-store" };
 const POST_HEADERS = { "content-type": "application/json", "x-settings-features": FEATURES };
 const LAST_HEADERS = { ...POST_HEADERS, "x-settings-features": `${FEATURES}, last-report` };
 /** @type {Record<number, string>} */
@@ -150,13 +151,23 @@ class Remote {
   /** @param {string} path @param {RequestInit} init @param {string} token */
   #send(path, init, token) {
     const headers = { ...HEADERS, ...init.headers, authorization: `Bearer ${token}` };
-    return fetch(`${this.origin}/api/v1/${path}`, {
+    return getPlainFetch()(`${this.origin}/api/v1/${path}`, {
       ...init,
+      ...UNCACHED,
       headers,
       redirect: "manual",
       dispatcher: this.#dispatcher,
     });
   }
+}
+
+/**
+ * Next.js replaces fetch, and takes each later request of the SDK for a part of the page that first used it. It then
+ * caches the settings, or refuses uncached requests if that page is static.
+ * @returns {typeof fetch}
+ */
+function getPlainFetch() {
+  return Reflect.get(fetch, "_nextOriginalFetch") ?? fetch;
 }
 
 /** @param {Response} response @param {string} expected */

@@ -3,7 +3,7 @@
 /** @import { Follower } from "./follower.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
-const { isDeepStrictEqual } = require("node:util");
+const { isDeepStrictEqual } = require("./builtins.js").util;
 const { describe } = require("./errors.js");
 const { LAST_REPORT_MS } = require("./exit.js");
 const { LATENCY_BUCKETS_MS } = require("./gate.js");

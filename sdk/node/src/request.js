@@ -2,7 +2,7 @@
 
 /** Turns the arguments of fetch into a request that can be sent several times. */
 /** @import { CallOptions, Contract, HttpOptions } from "./api.js" */
-const { randomUUID } = require("node:crypto");
+const { randomUUID } = require("./builtins.js").crypto;
 const { copyBody, encodeForm, isForm } = require("./bodies.js");
 const { NoSettingsError, TimeoutError } = require("./errors.js");
 const { SAFE_METHODS, selectOperation } = require("./operations.js");

@@ -1,6 +1,6 @@
 "use strict";
 
-const { Readable } = require("node:stream");
+const { Readable } = require("./builtins.js").stream;
 
 const decoder = new TextDecoder();
 
@@ -11,7 +11,7 @@ class BufferedResponse {
   #isUsed = false;
   /** @type {Response | undefined} */
   #copy;
-  /** @type {Readable | undefined} */
+  /** @type {import("node:stream").Readable | undefined} */
   #nodeStream;
 
   /** @param {Response} original @param {Uint8Array} bytes */

@@ -2,7 +2,7 @@
 
 /** Parses settings and checks their ranges. Unknown fields are ignored, so that later registries can add some. */
 /** @import * as api from "./api.js" */
-const { createHash } = require("node:crypto");
+const { createHash } = require("./builtins.js").crypto;
 const { Fields } = require("./fields.js");
 
 const DAY_MS = 86_400_000;

@@ -4,7 +4,7 @@
  * An instrumentation of fetch adds its traceparent beside that of the call, and a provider accepts neither. Whether it
  * does so only shows in undici's request, so the call's own header is removed there.
  */
-const { channel } = require("node:diagnostics_channel");
+const { channel } = require("./builtins.js").diagnosticsChannel;
 
 const TRACE_HEADERS = ["traceparent", "tracestate"];
 const newRequests = channel("undici:request:create");

@@ -2,9 +2,9 @@
 
 /** Releases on disk, one file per integration, in the format that all SDKs share. */
 /** @import { SignedRelease } from "./verification.js" */
-const { randomUUID } = require("node:crypto");
-const { mkdir, open, readFile, rename, rm } = require("node:fs/promises");
-const { join } = require("node:path");
+const { randomUUID } = require("./builtins.js").crypto;
+const { mkdir, open, readFile, rename, rm } = require("./builtins.js").fsPromises;
+const { join } = require("./builtins.js").path;
 
 const FORMAT = 1;
 

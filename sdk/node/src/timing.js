@@ -1,7 +1,7 @@
 "use strict";
 
 /** Random delays, backoff and Retry-After. */
-const { clearTimeout: clearRealTimeout, setTimeout: setRealTimeout } = require("node:timers");
+const { clearTimeout: clearRealTimeout, setTimeout: setRealTimeout } = require("./builtins.js").timers;
 const { unwatchSignal, watchSignal } = require("./signals.js");
 
 const MAX_RETRY_AFTER_MS = 3_600_000;

@@ -1,8 +1,8 @@
 "use strict";
 
 /** @import { TokenSource } from "./api.js" */
-const { readFileSync } = require("node:fs");
-const { readFile } = require("node:fs/promises");
+const { readFileSync } = require("./builtins.js").fs;
+const { readFile } = require("./builtins.js").fsPromises;
 
 /** A bearer token from text, a file or a function. It never appears in a message. */
 class Token {

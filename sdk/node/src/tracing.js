@@ -2,15 +2,15 @@
 
 /** The headers X-Request-ID, traceparent and tracestate. */
 /** @import { Settings, TraceContext } from "./api.js" */
-const { AsyncLocalStorage } = require("node:async_hooks");
-const { randomBytes, randomUUID } = require("node:crypto");
+const { AsyncLocalStorage } = require("./builtins.js").asyncHooks;
+const { randomBytes, randomUUID } = require("./builtins.js").crypto;
 const { loadApi } = require("./opentelemetry.js");
 
 // W3C Trace Context. Versions after 00 may add fields at the end.
 const TRACEPARENT = /^(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})[0-9a-f]{16}-([0-9a-f]{2})(?:-.*)?$/;
 const PRINTABLE = /^[ -~]+$/;
 
-/** @type {AsyncLocalStorage<TraceContext>} */
+/** @type {import("node:async_hooks").AsyncLocalStorage<TraceContext>} */
 const incoming = new AsyncLocalStorage();
 let randomDigits = "";
 

@@ -2,7 +2,7 @@
 
 /** Decides whether a release can be used: its signature, its values and its age. */
 /** @import { Settings } from "./api.js" */
-const { createHash, createPublicKey, verify } = require("node:crypto");
+const { createHash, createPublicKey, verify } = require("./builtins.js").crypto;
 const { describe } = require("./errors.js");
 const { parseRelease } = require("./settings.js");
 
