@@ -107,6 +107,22 @@ install_consumers() {
         "consumers for Node.js" npm ci --prefix tests/tools/consumers --no-audit --no-fund --ignore-scripts
 }
 
+install_hosts() {
+    install_from_debian npm
+    hosts=tests/tools/hosts
+    install_into "$tools/hosts" "$(cksum <$hosts/requirements.txt)" "hosts for Python" install_python_hosts
+    for host in esbuild next-14 next-16; do
+        install_into $hosts/$host/node_modules "$(cksum <$hosts/$host/package-lock.json)" $host \
+            npm ci --prefix $hosts/$host --no-audit --no-fund --ignore-scripts
+    done
+}
+
+# This build of uWSGI contains Python 3.13.11, and crashes with the modules of another patch release.
+install_python_hosts() {
+    micromamba create -q -y -p "$tools/hosts" -c conda-forge python=3.13.11 pip "uwsgi=2.0.31=py313*_2" &&
+        "$tools/hosts/bin/pip" install -q -r tests/tools/hosts/requirements.txt
+}
+
 install_keycloak() {
     install_from_debian javac mvn
     install_into tests/tools/keycloak/server "$(cksum <tests/tools/keycloak/install)" Keycloak tests/tools/keycloak/install

@@ -2,10 +2,13 @@
 
 import os
 import re
+import runpy
 import signal
 import subprocess
 import sys
+import tempfile
 import time
+import timeit
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -55,10 +58,14 @@ class Site:
         return sorted(filter(None, calls.values()))
 
 
+def write_examples(folder: Path) -> None:
+    for name, code in re.findall(r"```\w+\n(?:#|//) (\w+\.\w+)\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL):
+        (folder / name).write_text(code)
+
+
 @pytest.fixture
 def site(tmp_path: Path) -> Iterator[Site]:
-    for name, code in re.findall(r"```\w+\n(?:#|//) (\w+\.\w+)\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL):
-        (tmp_path / name).write_text(code)
+    write_examples(tmp_path)
     with Registry() as registry, Provider() as provider:
         registry.publish(1, endpoint=provider.url)
         yield Site(tmp_path, registry, provider)
@@ -117,6 +124,24 @@ def test_silent_registry_delays_an_exit_only_briefly(site: Site) -> None:
         started_at = time.monotonic()
         assert process.wait(60) == 0
         assert time.monotonic() - started_at < 4
+
+
+@pytest.mark.parametrize("delay", ["answer_after_s", "report_after_s"])
+def test_a_function_with_cached_settings_waits_a_second_at_most(
+    site: Site, delay: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("REGISTRY_URL", site.registry.url)
+    monkeypatch.setenv("REGISTRY_TOKEN", TOKEN)
+    monkeypatch.setattr(tempfile, "tempdir", str(site.folder))
+    handle = runpy.run_path(str(site.folder / "function.py"))["handle"]
+    handle({"id": 1}, None)
+    setattr(site.registry, delay, 4)
+
+    # The fastest of three, because a busy machine adds time that isn't spent on waiting.
+    seconds = timeit.repeat(lambda: handle({"id": 2}, None), number=1, repeat=3)
+
+    assert min(seconds) < 1
+    assert len(site.provider.seen) == 4
 
 
 def test_node_server_is_counted_after_sigterm(site: Site) -> None:

@@ -76,6 +76,7 @@ LONG_GROUPS = {
         "tests/registry/formats/dialects/test_smallrye.py",
         "tests/registry/formats/exporters/test_mermaid.py",
     ),
+    "hosts": ("tests/sdk/hosts/",),
     "image": ("tests/image/",),
     "kills": (
         "tests/faults/test_live_settings.py",
@@ -88,6 +89,7 @@ LONG_GROUPS = {
     "sdks": (
         "tests/sdk/test_counted_calls.py",
         "tests/sdk/test_error_scenarios.py",
+        "tests/sdk/test_installing.py",
         "tests/sdk/test_java_clients.py",
         "tests/sdk/test_process_models.py",
         "tests/sdk/test_three_languages.py",
