@@ -36,7 +36,7 @@ COPY api api
 COPY console console
 COPY registry registry
 COPY server server
-# Only the pages of the SDKs, which are part of the manual: see .dockerignore.
+# Only the pages and sources of the SDKs, which the registry serves: see .dockerignore.
 COPY sdk sdk
 # Collected at build time; these keys sign nothing and stay in this one step.
 RUN SECRET_KEY=build SIGNING_KEY=$(printf '%064d' 0) ALLOWED_HOSTS=build DATABASE_URL=postgresql://build/build REDIS_URL=redis://build \

@@ -94,7 +94,7 @@ from console.review import (
     threads,
     verification,
 )
-from console.set_up import compatibility, connect, connections, organisation, reviews
+from console.set_up import compatibility, connect, connections, organisation, reviews, sdk_downloads
 from registry.design.record.base import SLUG_PATTERN
 
 
@@ -136,6 +136,7 @@ urlpatterns = [
     path("sign-in/sso/callback/", single_sign_on.callback, name="sso-callback"),
     path("sign-out/", single_sign_on.sign_out, name="sign-out"),
     path("account/theme/", session.theme, name="theme"),
+    path("sdk/<str:file_name>", sdk_downloads.send_package, name="sdk-package"),
     path("manual/", manual.show_page, name="manual"),
     path("manual/search/", manual.search_pages, name="manual-search"),
     path("manual/<path:address>/", manual.show_page, name="manual-page"),

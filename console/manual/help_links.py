@@ -43,6 +43,7 @@ ROUTES_BY_PAGE = {
     "release/promote.md#roll-back": (f"{INTEGRATION}/live/roll-back/",),
     "release/rollout.md": (f"{INTEGRATION}/live/rollouts/",),
     "services/connect.md": (f"{INTEGRATION}/live/connect/",),
+    "services/install.md": ("/sdk/",),
     "services/generated-files.md": (f"{INTEGRATION}/libraries/",),
     "on-call/outage.md": ("/problems/", "/live/", "/findings/"),
     "on-call/override.md": (f"{INTEGRATION}/live/override/", f"{INTEGRATION}/live/overrides/"),

@@ -19,14 +19,16 @@ from console.forms import resent_forms
 from console.forms.common import get_form_status
 from console.integration import subject
 from console.requests import PageRequest
+from console.set_up import sdk_downloads
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import HTTP, Contract
 from registry.models import Environment, Integration, Release, System
 from registry.services.accounts import tokens
+from registry.support import sdk_packages
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Snippet:
     """Lines to paste."""
 
@@ -35,6 +37,7 @@ class Snippet:
     code: str
     install: str = ""
     file_name: str = ""
+    dependency: str = ""
 
 
 class ConnectForm(forms.Form):
@@ -139,9 +142,24 @@ def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str,
         python.append('print(client.get("/").status_code)')
         node.append('console.log((await client("/")).status);')
     node.append("await registry.close(); // at shutdown: lets the process exit")
+    commands = _build_install_commands(url)
+    java_dependency = f"integration-registry:integration-registry-sdk:{sdk_packages.list_packages()['java'].version}"
     return [
-        Snippet("curl", "curl", "\n".join(shell)),
-        Snippet("python", "Python", "\n".join(python), "pip install CHECKOUT/sdk/python"),
-        Snippet("java", "Java", "\n".join(java), "mvn -f CHECKOUT/sdk/java install"),
-        Snippet("node", "Node.js", "\n".join(node), "npm install --install-links CHECKOUT/sdk/node", "first.mjs"),
+        Snippet(name="curl", title="curl", code="\n".join(shell)),
+        Snippet(
+            name="python", title="Python", code="\n".join(python), install=commands["python"], file_name="first.py"
+        ),
+        Snippet(name="java", title="Java", code="\n".join(java), install=commands["java"], dependency=java_dependency),
+        Snippet(name="node", title="Node.js", code="\n".join(node), install=commands["node"], file_name="first.mjs"),
     ]
+
+
+def _build_install_commands(url: str) -> dict[str, str]:
+    packages = sdk_packages.list_packages()
+    urls = {language: shlex.quote(url + sdk_downloads.build_path(package)) for language, package in packages.items()}
+    java_folder = packages["java"].file_name.removesuffix(".tar.gz")
+    return {
+        "python": f"pip install {urls['python']}",
+        "java": f"curl -fsS {urls['java']} | tar xz &&\n  mvn -q -f {java_folder} install",
+        "node": f"npm install {urls['node']}",
+    }

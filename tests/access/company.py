@@ -28,6 +28,7 @@ from registry.models import (
 )
 from registry.services.authoring import descriptions, revisions, uploads
 from registry.services.live import overrides
+from registry.support.sdk_packages import list_packages
 from tests import database, landscape, letters, states
 
 KINDS = {
@@ -57,6 +58,7 @@ ANYWHERE = {
     "rendering": "prometheus-rules",
     "upload": "00000000-0000-0000-0000-000000000000",
     "form": "yml",
+    "sdk/file_name": list_packages()["node"].file_name,
     "manual/address": "start/concepts",
     "manual/attachment": "images/concepts.svg",
 }

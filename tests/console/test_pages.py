@@ -216,6 +216,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "sso",
         "sso-callback",
         "theme",
+        "sdk-package",
         *("manual", "manual-search", "manual-page", "manual-attachment"),
     }:
         pytest.skip("This page is open to everyone.")

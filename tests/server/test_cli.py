@@ -1,5 +1,6 @@
 """The command `integration-registry`, from a wheel and outside the checkout."""
 
+import hashlib
 import json
 import os
 import secrets
@@ -11,6 +12,7 @@ from importlib.metadata import distributions
 import pytest
 
 from console.manual import files
+from registry.support.sdk_packages import list_packages
 from server.logs import rotate
 from server.places import PROJECT
 
@@ -83,6 +85,19 @@ def test_the_installed_package_serves_the_whole_manual(run):
     )
     process = run("shell", "--command", script)
     assert "statuses {200}" in process.stdout, process.stderr[-2000:]
+
+
+def test_the_installed_package_serves_the_same_sdks(run):
+    packages = list_packages().values()
+    script = (
+        "import hashlib; from django.test import Client\n"
+        f"for name in {[package.file_name for package in packages]}:\n"
+        "    response = Client().get(f'/sdk/{name}', secure=True, headers={'Host': 'registry.example'})\n"
+        "    print(hashlib.sha256(response.content).hexdigest())"
+    )
+    process = run("shell", "--command", script)
+    for package in packages:
+        assert hashlib.sha256(package.build()).hexdigest() in process.stdout, process.stderr[-2000:]
 
 
 def test_production_settings_pass_the_deployment_check(run):
