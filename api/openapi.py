@@ -3,6 +3,7 @@
 import functools
 import hashlib
 import json
+import re
 from typing import Any
 
 from django.http import HttpRequest, HttpResponse
@@ -11,9 +12,12 @@ from drf_spectacular.generators import SchemaGenerator
 
 from api.authoring.schemas import simplify_schema
 from api.etags import is_unchanged
+from api.openapi_decorators import ANY_FILE
 from api.problems import read_only
 
 MEDIA_TYPE = "application/vnd.oai.openapi+json"
+FILE_SCHEMA = {"type": "string", "format": "binary"}
+"""OpenAPI 3.1 doesn't need the format, but generators of clients do."""
 # These pages set inline styles with JavaScript. Scripts are only loaded from this server, and none are inline.
 PAGE_POLICY = (
     "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
@@ -49,14 +53,35 @@ def postprocess_schema(result: dict[str, Any], generator: Any, request: Any, pub
     for path, operations in result["paths"].items():
         for operation in operations.values():
             _postprocess_operation(path, operation)
+    _allow_new_fields_in_answers(result)
     return result
 
 
+def _allow_new_fields_in_answers(description: dict[str, Any]) -> None:
+    """Let a client that was generated today accept the answers of later versions."""
+    unvisited_schemas = dict(description["components"]["schemas"])
+    pending = []
+    for operations in description["paths"].values():
+        pending += [operation["responses"] for operation in operations.values()]
+    while pending:
+        for name in re.findall(r'"#/components/schemas/([^"]+)"', json.dumps(pending.pop(), default=str)):
+            if schema := unvisited_schemas.pop(name, None):
+                pending.append(schema)
+                if schema.get("additionalProperties") is False:
+                    del schema["additionalProperties"]
+
+
 def _postprocess_operation(path: str, operation: dict[str, Any]) -> None:
-    """Describe file uploads as required by OpenAPI 3.1, and add the other ways to send a token."""
-    for media_type, content in operation.get("requestBody", {}).get("content", {}).items():
-        if content.get("schema", {}).get("format") == "binary":
-            content["schema"] = {"type": "string", "contentMediaType": media_type}
+    """Describe files so that generated clients pass their bytes on, and add the other ways to send a token."""
+    body = operation.get("requestBody", {})
+    if ANY_FILE in body.get("content", {}):
+        body["description"] = "The file itself, not a form. Its own media type is accepted too."
+        body["required"] = True
+    answer = operation["responses"].get("200", {})
+    if ANY_FILE in answer.get("content", {}):
+        # Generators parse every answer as the first type that they know.
+        del answer["content"][ANY_FILE]
+        answer["content"] = {ANY_FILE: {"schema": dict(FILE_SCHEMA)}} | answer["content"]
     for prefix, schemes in EXTRA_SECURITY_SCHEMES.items():
         if path.startswith(prefix):
             operation["security"] += [{name: []} for name, _ in schemes]

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from drf_spectacular.types import OpenApiTypes
 from drf_spectacular.utils import OpenApiParameter, OpenApiResponse, extend_schema
 from pydantic import BaseModel
 
@@ -11,6 +12,10 @@ from api.problems import KINDS, MEDIA_TYPE
 
 Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
 Responses = dict[Any, Any]
+ANY_FILE = "application/octet-stream"
+"""Among the media types of an answer, it says that the format depends on the path, so clients should take the bytes."""
+FILE_BODY = {ANY_FILE: OpenApiTypes.BINARY}
+"""One media type only, because a generated client can't tell which of several a file has."""
 
 
 def query_parameter(name: str, description: str, choices: tuple[str, ...] = ()) -> OpenApiParameter:

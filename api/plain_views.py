@@ -15,7 +15,15 @@ from api.auth import TokenAuthentication
 from api.converters import PATH_TYPES
 from api.live import shapes as live_shapes
 from api.live.access import MAX_WAIT_S
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe, query_parameter, request_header, response_header
+from api.openapi_decorators import (
+    ANY_FILE,
+    ETAG,
+    IF_NONE_MATCH,
+    describe,
+    query_parameter,
+    request_header,
+    response_header,
+)
 from api.problems import KINDS, MEDIA_TYPE
 from registry.formats.dialects import DIALECTS
 
@@ -185,6 +193,7 @@ RECORD_SCHEMA = extend_schema(
 DIALECT_FILE = extend_schema(
     description="Get the settings of an integration as a configuration file for a library or proxy.",
     responses={
+        (200, ANY_FILE): bytes,
         (200, "application/json"): OBJECT,
         (200, "application/yaml"): OBJECT,
         (200, "text/plain"): str,

@@ -289,7 +289,10 @@ REST_FRAMEWORK: dict[str, Any] = {
 }
 SPECTACULAR_SETTINGS: dict[str, Any] = {
     "TITLE": "Integration registry",
-    "DESCRIPTION": "Design records, their reviews, and the live settings that services use.",
+    "DESCRIPTION": (
+        "Design records, their reviews, and the live settings that services use.\n\n"
+        "Answers may gain fields in later versions, so ignore those that you don't know."
+    ),
     "VERSION": "1.0.0",
     "OAS_VERSION": "3.1.0",
     "SERVE_INCLUDE_SCHEMA": False,

@@ -2,7 +2,6 @@
 
 from django.http import Http404, HttpResponse
 from django.urls import reverse
-from drf_spectacular.types import OpenApiTypes
 from rest_framework.request import Request
 from rest_framework.response import Response
 
@@ -11,7 +10,7 @@ from api.auth import get_person
 from api.authoring import imports, shapes
 from api.authoring.exports import ExportedFile, FormatFromPath
 from api.endpoints import Endpoint, build_json_response, get_revision
-from api.openapi_decorators import describe, query_parameter
+from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from registry.design.attached_files import DOWNLOAD
 from registry.services.authoring import attachments
 
@@ -24,7 +23,7 @@ class AttachmentList(Endpoint):
         "not-found",
         "conflict",
         status=201,
-        request={DOWNLOAD: OpenApiTypes.BINARY},
+        request=FILE_BODY,
         parameters=(query_parameter("filename", "The name of the attachment"),),
         operation_id="attach_file",
     )

@@ -6,7 +6,6 @@ from typing import Literal
 
 from django.http import FileResponse, Http404
 from django.shortcuts import get_object_or_404
-from drf_spectacular.types import OpenApiTypes
 from pydantic import Field, RootModel
 from rest_framework.request import Request
 
@@ -17,7 +16,7 @@ from api.authoring.exports import FormatFromPath
 from api.authoring.record_responses import serialize_effects
 from api.authoring.shapes import Effect
 from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
-from api.openapi_decorators import describe, query_parameter
+from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
 from registry.formats.importers import Folder
@@ -102,7 +101,7 @@ class DescriptionList(Endpoint):
         DescriptionUpdate,
         "not-found",
         "conflict",
-        request=dict.fromkeys(imports.TYPES, OpenApiTypes.BINARY),
+        request=FILE_BODY,
         parameters=(
             imports.FILENAME,
             imports.MAIN,
@@ -146,7 +145,7 @@ class DescriptionDetail(Endpoint):
         "not-found",
         "invalid",
         parameters=(VERSION, query_parameter("file", "The path of one of its files")),
-        media_types=imports.TYPES[:1],
+        media_types=(ANY_FILE,),
         operation_id="download_description",
     )
     def get(self, request: Request, slug: str, name: str) -> FileResponse:
@@ -158,7 +157,7 @@ class DescriptionDetail(Endpoint):
         file = descriptions.get_file(description, params["file"])
         if file is None:
             raise Http404
-        return FileResponse(io.BytesIO(file[1]), as_attachment=True, filename=file[0], content_type=imports.TYPES[0])
+        return FileResponse(io.BytesIO(file[1]), as_attachment=True, filename=file[0], content_type=ANY_FILE)
 
 
 def _get_revision(slug: str, version: str) -> Revision:

@@ -14,7 +14,7 @@ from rest_framework.request import Request
 
 from api import etags, query_params
 from api.endpoints import Endpoint, get_integration, get_version
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe, query_parameter
+from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe, query_parameter
 from api.problems import ApiError
 from registry.formats import exporters
 from registry.services.authoring import exports
@@ -56,7 +56,7 @@ class Export(Endpoint):
         "invalid",
         "conflict",
         parameters=PARAMETERS,
-        media_types=tuple(dict.fromkeys(exporter.media_type for exporter in exporters.EXPORTERS)),
+        media_types=(ANY_FILE, *(exporter.media_type for exporter in exporters.EXPORTERS)),
         not_modified=True,
         operation_id="get_export",
     )

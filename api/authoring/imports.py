@@ -3,13 +3,12 @@
 from base64 import b64encode
 
 from django.http import HttpRequest
-from drf_spectacular.types import OpenApiTypes
 from rest_framework.request import Request
 
 from api import bodies, query_params
 from api.authoring import shapes
 from api.endpoints import Endpoint
-from api.openapi_decorators import describe, query_parameter
+from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.problems import ApiError
 from registry.design.attached_files import compute_digest
 from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
@@ -20,16 +19,6 @@ FORMATS = tuple(importer.name for importer in IMPORTERS)
 UNITS = ("guess", "require")
 FORM_TYPES = ("multipart/form-data", "application/x-www-form-urlencoded", "")
 """Content types of forms, whose body isn't the file itself."""
-TYPES = (
-    "application/octet-stream",
-    "application/yaml",
-    "application/json",
-    "text/plain",
-    "text/markdown",
-    "application/zip",
-    "text/html",
-    "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
-)
 FILENAME = query_parameter("filename", "The file's name. Its extension helps to detect the format.")
 MAIN = query_parameter("main", "For a zip archive: the file to start from. Default: all descriptions in it")
 PARAMETERS = (
@@ -44,7 +33,7 @@ PARAMETERS = (
 class Import(Endpoint):
     @describe(
         shapes.ImportedFile,
-        request=dict.fromkeys(TYPES, OpenApiTypes.BINARY),
+        request=FILE_BODY,
         parameters=PARAMETERS,
         operation_id="import_file",
     )
@@ -82,7 +71,7 @@ def read_file(request: Request) -> bytes:
     """Return the file in the body, which may be larger than other bodies."""
     http_request: HttpRequest = request._request
     if http_request.content_type in FORM_TYPES:
-        raise ApiError("unsupported-type", fix=f"Send the file itself, as {TYPES[0]} or {TYPES[1]}.")
+        raise ApiError("unsupported-type", fix=f"Send the file itself, as {ANY_FILE} or application/yaml.")
     return bodies.read_content(http_request, MAX_FILE_SIZE)
 
 

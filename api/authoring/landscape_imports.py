@@ -2,14 +2,13 @@
 
 from dataclasses import asdict
 
-from drf_spectacular.types import OpenApiTypes
 from rest_framework.request import Request
 
 from api import bodies, query_params
 from api.auth import get_person
 from api.authoring import imports
 from api.endpoints import Endpoint
-from api.openapi_decorators import describe, query_parameter
+from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
 from registry.services.authoring import landscape_imports
@@ -48,7 +47,7 @@ class ImportedLandscape(Shape):
 class LandscapeImport(Endpoint):
     @describe(
         ImportedLandscape,
-        request=dict.fromkeys((imports.TYPES[0], "text/csv", "application/yaml"), OpenApiTypes.BINARY),
+        request=FILE_BODY,
         parameters=(
             imports.FILENAME,
             query_parameter("apply", "Whether to save the result. Default: false", BOOLEANS),

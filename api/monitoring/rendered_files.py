@@ -10,7 +10,7 @@ from rest_framework.request import Request
 
 from api import bodies, etags
 from api.endpoints import Endpoint
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
+from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe
 from api.problems import ApiError
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
@@ -19,7 +19,7 @@ from registry.models import Environment
 from registry.services.monitoring import designs
 from registry.support.errors import Invalid
 
-MEDIA_TYPES = ("application/yaml", "application/json")
+MEDIA_TYPES = (ANY_FILE, "application/yaml", "application/json")
 SHARED_SLACK = OpenApiParameter(
     "shared_slack",
     str,
@@ -53,10 +53,16 @@ described_file = partial(
 )
 
 
+class AnyFileRenderer(bodies.VisibleJson):
+    """Admits clients that ask for the first media type of the description."""
+
+    media_type = ANY_FILE
+
+
 class MonitoringFileEndpoint(Endpoint):
     """Base class of both endpoints."""
 
-    renderer_classes = [bodies.VisibleJson, bodies.YamlRenderer]
+    renderer_classes = [bodies.VisibleJson, bodies.YamlRenderer, AnyFileRenderer]
 
     def answer(self, request: Request, name: str, slug: str = "") -> HttpResponse:
         """Return the file, or 304 if it hasn't changed. Then it isn't written."""

@@ -74,6 +74,16 @@ def assert_matches_schema(value: Any, schema: dict[str, Any]) -> None:
 
 
 @cache
+def build_closed_components() -> dict[str, Any]:
+    """Later versions may add fields to answers, but this version has to describe all that it sends."""
+    schemas = dict(build_description()["components"]["schemas"])
+    for name, schema in schemas.items():
+        if "properties" in schema:
+            schemas[name] = {"additionalProperties": False} | schema
+    return {"schemas": schemas}
+
+
+@cache
 def build_validator(schema: str) -> Draft202012Validator:
-    full_schema = {**json.loads(schema), "components": build_description()["components"]}
+    full_schema = {**json.loads(schema), "components": build_closed_components()}
     return Draft202012Validator(full_schema, format_checker=Draft202012Validator.FORMAT_CHECKER)

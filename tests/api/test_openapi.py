@@ -111,5 +111,8 @@ def test_each_way_to_send_a_token_is_described(path: str, schemes: list[str]) ->
     assert set(schemes) <= described["components"]["securitySchemes"].keys()
 
 
-def test_description_does_not_use_the_binary_format() -> None:
-    assert '"binary"' not in json.dumps(build_description())
+def test_answers_may_gain_fields_and_requests_may_not() -> None:
+    schemas = build_description()["components"]["schemas"]
+    for name in ("Problem", "LiveSettings", "VersionInBrief", "Timeouts"):
+        assert schemas[name].get("additionalProperties", True) is True
+    assert schemas["NewIntegration"]["additionalProperties"] is False
