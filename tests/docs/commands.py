@@ -38,7 +38,10 @@ def check_make(arguments):
 
 
 def check_compose(arguments):
-    services = yaml.safe_load((PROJECT / "docker-compose.yml").read_text())["services"]
+    file_name = "docker-compose.yml"
+    if arguments[0] == "-f":
+        _, file_name, *arguments = arguments
+    services = yaml.safe_load((PROJECT / file_name).read_text())["services"]
     names = [word for word in arguments[1:] if not word.startswith(("-", "/"))]
     if arguments[0] in ("run", "exec"):
         names = names[:1]

@@ -20,8 +20,6 @@ from server.launching.embedded import find_valkey_server
 from tests.image.images import POSTGRES_PROGRAMS
 from tests.postgres_servers import start_postgres
 
-REGISTRY_SERVICES = ("migrate", "web", "front", "worker", "beat")
-
 
 def get_path(name):
     return Path(os.environ["ENGINE"], name)
@@ -47,7 +45,7 @@ def list_mounts(service):
             if not source.exists():
                 subprocess.run(["cp", "-a", f"{get_path('image')}{volume['target']}", source], check=True)
         yield source, volume["target"], "ro" if volume.get("read_only") else "rw"
-    for secret in service["secrets"]:
+    for secret in service.get("secrets", ()):
         yield Path(read_project()["secrets"][secret["source"]]["file"]), f"/run/secrets/{secret['source']}", "ro"
 
 
@@ -69,7 +67,7 @@ def build_container_command(name, command, extra_volumes=()):
         steps.append(["mount", "--bind", "-o", mode, str(source), str(mount_point)])
     steps.append(["mount", "-o", "remount,bind,ro", str(root)])
     variables = [*image["Env"], f"HOSTNAME={socket.gethostname()}", "HOME=/var/lib/registry"]
-    variables += [f"{key}={value}" for key, value in service["environment"].items() if value is not None]
+    variables += [f"{key}={value}" for key, value in service.get("environment", {}).items() if value is not None]
     user = [f"--reuid={image['User']}", f"--regid={image['User']}", "--clear-groups"]
     drop_rights = ["setpriv", *user, "--no-new-privs", "--bounding-set=-all"]
     start = ["env", "-i", f"--chdir={image['WorkingDir']}", *variables, *(command or image["Cmd"])]
@@ -85,8 +83,16 @@ def spawn(name, command):
     get_path(f"{name}.pid").write_text(str(process.pid))
 
 
+def read_mounted_file(service, path):
+    volumes = [volume for volume in service["volumes"] if path.is_relative_to(volume["target"])]
+    for source, target, _ in list_mounts(service | {"volumes": volumes}):
+        if path.is_relative_to(target):
+            return (source / path.relative_to(target)).read_text()
+    raise FileNotFoundError(path)
+
+
 def start_database(service):
-    password = Path(read_project()["secrets"]["postgres_password"]["file"]).read_text().strip()
+    password = read_mounted_file(service, Path(service["environment"]["POSTGRES_PASSWORD_FILE"])).strip()
     user = service["environment"]["POSTGRES_USER"]
     get_path("postgres").mkdir()
     start_postgres(POSTGRES_PROGRAMS, get_path("postgres"), 5432, user, password)
@@ -109,7 +115,7 @@ def start_service(name):
         return
     elif name == "valkey":
         spawn(name, [find_valkey_server(), *service["command"][1:], "--dir", get_path("")])
-    elif service["restart"] == "no":
+    elif service.get("restart") == "no":
         subprocess.run(build_container_command(name, service["command"]), check=True)
     else:
         spawn(name, build_container_command(name, service.get("command")))
@@ -145,6 +151,7 @@ def check_health(name):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="docker compose")
+    parser.add_argument("-f", dest="file", default="docker-compose.yml")
     commands = parser.add_subparsers(dest="action", required=True)
     # The test has built the image, because a test host has no packages to install.
     commands.add_parser("build")
@@ -172,8 +179,11 @@ def start_services(names, *, recreate):
 
 def main():
     options = parse_arguments()
+    os.environ["COMPOSE_FILE"] = options.file
     if options.action == "up":
-        start_services(options.services or REGISTRY_SERVICES, recreate=options.force_recreate)
+        services = read_project()["services"]
+        own_services = [name for name in services if services[name]["image"].startswith("integration-registry:")]
+        start_services(options.services or own_services, recreate=options.force_recreate)
     elif options.action == "run":
         start_dependencies(options.service)
         subprocess.run(build_container_command(options.service, options.command, options.volumes), check=True)

@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 
 from console.manual import files as manual_files
+from registry.support import sdk_packages
 from server.places import PROJECT
 from tests.image import images
 from tests.image.hosts import create_disk, start_host
 from tests.image.manual import read_script
-from tests.image.visitors import check_restored_registry, visit
+from tests.image.visitors import check_restored_registry, visit, wait_for
 from tests.programs import find_program
 
 PRIVATE_FILES = ("backups/monday/pg-database.dump", "docs/monday/pg-database.dump", "deploy/secrets/secret_key", ".env")
@@ -83,7 +84,10 @@ def check_image_files(container):
     sdk_files = {path.relative_to(project) for path in (project / "sdk").rglob("*") if path.is_file()}
     manual_paths = [*manual_files.list_pages().values(), *manual_files.list_attachments().values()]
     assert [path for path in manual_paths if not (project / path).exists()] == []
-    assert sdk_files == {Path(path) for path in manual_paths if path.startswith("sdk/")}
+    served_files = {Path(path) for path in manual_paths if path.startswith("sdk/")}
+    for language in sdk_packages.list_packages():
+        served_files |= {Path("sdk", language, name) for name in sdk_packages.read_sources(language)}
+    assert sdk_files == served_files
 
 
 def test_image_installation_backup_and_restores(container, checkout, certificate):
@@ -112,3 +116,24 @@ def test_image_installation_backup_and_restores(container, checkout, certificate
         output = host.run(read_script("restore.md", "In a new checkout", backup))
         with visit(host, certificate) as visitor:
             check_restored_registry(visitor, output, token, setting)
+
+
+def test_one_command_tries_a_fresh_clone(container, checkout, certificate):
+    command, url = read_script("compose.md", "Try it first"), "http://127.0.0.1:8000"
+    with start_docker_host(container, checkout, certificate) as (host, disk):
+        host.run(command)
+        log = disk / "registry.log"
+        wait_for(lambda: "/invitation/" in log.read_text(), seconds=300)
+        with visit(host, certificate, url) as visitor:
+            token = visitor.sign_first_integration(log.read_text())
+            setting = visitor.read_setting(token)
+            keys = visitor.client.get("/api/v1/keys").json()
+            for package in sdk_packages.list_packages().values():
+                assert visitor.client.get(f"/sdk/{package.file_name}").headers["Content-Type"] == package.media_type
+        assert "starts again" not in log.read_text()
+
+        host.run(f"docker compose -f compose.try.yml stop registry; {command}")
+        with visit(host, certificate, url) as visitor:
+            assert visitor.read_setting(token) == setting
+            assert visitor.client.get("/api/v1/keys").json() == keys
+        assert host.run("git status --porcelain --ignored") == ""

@@ -34,17 +34,17 @@ def read_text(page):
 
 
 @contextmanager
-def visit(host, certificate):
+def visit(host, certificate, url=PUBLIC_URL):
     context = ssl.create_default_context(cafile=certificate)
-    client = httpx.Client(base_url=PUBLIC_URL, verify=context, follow_redirects=True, timeout=60, trust_env=False)
+    client = httpx.Client(base_url=url, verify=context, follow_redirects=True, timeout=60, trust_env=False)
     with host.enter_network(), client:
         wait_for(lambda: client.get("/healthz/ready").status_code == 200)
-        yield Visitor(client)
+        yield Visitor(client, url)
 
 
 class Visitor:
-    def __init__(self, client):
-        self.client = client
+    def __init__(self, client, url):
+        self.client, self.url = client, url
 
     def submit(self, page, selector, **entries):
         """Send the form that has this element, with its preset values and these entries."""
@@ -63,13 +63,13 @@ class Visitor:
         if element.name == "button" and element.has_attr("name"):
             fields[element["name"]] = element.get("value", "")
         url = page.url.join(str(form.get("action", "")))
-        response = self.client.post(url, data=fields | entries, headers={"Origin": PUBLIC_URL})
+        response = self.client.post(url, data=fields | entries, headers={"Origin": self.url})
         assert response.is_success, read_text(response)
         return response
 
     def sign_first_integration(self, command_output):
         """Go from the link of `create_administrator` to a signed integration. Return its service's token."""
-        [link] = re.findall(rf"{PUBLIC_URL}/\S+", command_output)
+        [link] = re.findall(rf"{self.url}/\S+", command_output)
         organisation = {"own_name": "Ada Adams", "name": "Example", "review_mode": "alone"}
         page = self.submit(self.client.get(link), "[name=review_mode]", **organisation)
         parties = {"consumer": "Shop", "consumer_team": "Sales", "provider": "Payments"}

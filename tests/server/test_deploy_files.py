@@ -10,6 +10,7 @@ import yaml
 
 from registry.services.operations.deploy_checks import MAP_PACKAGES
 from server.places import PROJECT
+from tests.image.manual import read_script
 from tests.programs import find_program
 
 CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
@@ -48,6 +49,30 @@ def test_the_chart_fits_the_schemas_of_kubernetes(tmp_path):
             settings = {variable["name"]: variable.get("value") for variable in pod["spec"]["containers"][0]["env"]}
             assert (settings["HSTS_SECONDS"], settings["BEHIND_PROXY"]) == ("63072000", "0")
             assert json.loads(settings["OIDC_GROUPS"]) == {"all": []}
+
+
+@pytest.mark.parametrize("name", ["reads-queues", ""])
+def test_every_pod_gets_the_service_account(name):
+    resources = yaml.safe_load_all(run("helm", "template", CHART, NEEDED, f"--set=serviceAccountName={name}").stdout)
+    pods = [resource["spec"]["template"]["spec"] for resource in resources if "template" in resource["spec"]]
+    assert [pod.get("serviceAccountName", "") for pod in pods] == [name] * 4
+
+
+def test_a_fresh_clone_is_told_how_to_try_it(tmp_path):
+    shutil.copy(PROJECT / "docker-compose.yml", tmp_path)
+    process = run("docker-compose", f"--project-directory={tmp_path}", "config")
+    command = read_script("compose.md", "Try it first").strip()
+    assert process.returncode and command in process.stderr
+    assert command in (PROJECT / "README.md").read_text()
+
+
+def test_the_trial_listens_on_loopback_and_has_its_own_volumes():
+    project = yaml.safe_load(run("docker-compose", "--file=compose.try.yml", "config", PORT="8001").stdout)
+    services = project["services"].values()
+    [port] = [port for service in services for port in service.get("ports", ())]
+    assert (port["host_ip"], port["published"], port["target"]) == ("127.0.0.1", "8001", 8001)
+    assert {volume["type"] for service in services for volume in service["volumes"]} == {"volume"}
+    assert all(volume["name"].startswith("integration-registry-trial_") for volume in project["volumes"].values())
 
 
 @pytest.mark.parametrize("wrong", ["host=", "web.replica=3"])

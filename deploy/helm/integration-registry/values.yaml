@@ -48,7 +48,11 @@ ingress:
   className: ""
   tlsSecret: registry-tls
   # Configure your controller not to buffer responses, and to wait at least 75 seconds for them.
+  # It must accept request bodies of 25 MB, such as with nginx.ingress.kubernetes.io/proxy-body-size: 25m.
   annotations: {}
+
+# An existing service account for all pods, such as one with a role for SQS. Default: that of the namespace.
+serviceAccountName: ""
 
 # For all pods, for example the folders BROKER_SECRETS and CHECK_SECRETS.
 volumes: []

@@ -23,6 +23,9 @@ annotations: {{ toJson (first .).Values.podAnnotations }}
 {{- define "registry.pod" -}}
 {{- $values := (first .).Values -}}
 automountServiceAccountToken: false
+{{- with $values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
 enableServiceLinks: false
 imagePullSecrets: {{ toJson $values.image.pullSecrets }}
 nodeSelector: {{ toJson $values.nodeSelector }}
