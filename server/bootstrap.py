@@ -12,6 +12,7 @@ from typing import NoReturn
 
 from server.packages import PYTHON, CannotInstall, install_packages, run
 from server.places import PROJECT, VENV
+from server.platforms import require_usable_system, warn_of_missing_builds
 from server.progress import step
 
 SYSTEM_BIN = Path("/usr/bin")
@@ -29,6 +30,7 @@ SUPERSETS = {"embedded": ("embedded", "dev"), "dev": ("dev",)}
 
 
 def main(arguments: list[str]) -> int:
+    require_usable_system()
     command, *rest = arguments
     lock, python_arguments = COMMANDS[command]
     try:
@@ -51,6 +53,7 @@ def install(lock: str) -> None:
     """Create the virtual environment and install the lock file, unless that is already done."""
     if PYTHON.exists() and any(is_installed(superset) for superset in SUPERSETS[lock]):
         return
+    warn_of_missing_builds()
     if not PYTHON.exists():
         with step("Making a virtual environment in .venv"):
             create_environment(VENV)

@@ -16,7 +16,10 @@ from server.places import get_servers_folder
 from server.progress import step
 
 CHANNEL = "conda-forge"
-PACKAGES = ("postgresql >=18,<19", "valkey-server >=9,<10")
+PACKAGES = ("postgresql ==18.6", "valkey-server ==9.1.0")
+"""Existing state folders only open with PostgreSQL 18."""
+UNLOCKED_PACKAGES = ("postgresql >=18,<19", "valkey-server >=9,<10")
+"""What releases up to 0.5.0 installed. It stays, because it may have written data that an older version can't read."""
 PROMETHEUS = ("prometheus >=2.34",)
 STAMP = "installed"
 ALTERNATIVES = """\
@@ -29,7 +32,7 @@ def ensure_programs() -> Path:
     """Return the folder of the programs, after installing them if necessary."""
     folder = find_accessible_folder(get_servers_folder())
     with lock_folder(folder):
-        if not is_installed(folder):
+        if not is_installed(folder) and not is_installed(folder, UNLOCKED_PACKAGES):
             with step("Installing PostgreSQL and Valkey", out=sys.stderr):
                 install(folder)
     return folder / "bin"

@@ -10,6 +10,6 @@ from pathlib import Path
 
 def main() -> int:
     sys.path.insert(0, str(Path(__file__).with_name("project")))
-    from server import cli
+    from server.__main__ import main as run_command
 
-    return cli.main(sys.argv[1:])
+    return run_command()
