@@ -37,7 +37,7 @@ def configure_logging() -> None:
     logging.getLogger("uvicorn.error").setLevel(logging.WARNING)
     # The web process logs each request that it answers.
     logging.getLogger("uvicorn.access").propagate = False
-    logging.getLogger("httpcore").setLevel(logging.WARNING)
+    logging.getLogger("httpcore2").setLevel(logging.WARNING)
 
 
 def rotate(file: Path, max_bytes: int = 10_000_000) -> None:

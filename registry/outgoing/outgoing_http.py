@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote, urlsplit
 
-import httpcore
+import httpcore2
 
 from registry.outgoing import outgoing_routes
 
@@ -85,7 +85,7 @@ def send(
     backend = _choose_unguarded_backend(url) if is_from_settings else _GuardedBackend(tuple(allowed))
     tls = tls or _create_tls_context(url)
     timeout = dict.fromkeys(("connect", "read", "write", "pool"), timeout_s or TIMEOUT_S)
-    with httpcore.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
+    with httpcore2.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
         try:
             with pool.stream(
                 method, _encode_url(url), headers=list(headers.items()), content=body, extensions={"timeout": timeout}
@@ -98,7 +98,13 @@ def send(
                 )
         except BlockedAddressError:
             raise
-        except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as error:
+        except (
+            httpcore2.NetworkError,
+            httpcore2.TimeoutException,
+            httpcore2.ProtocolError,
+            OSError,
+            ValueError,
+        ) as error:
             raise RequestError(f"{type(error).__name__}: {error}"[:500], error) from None
 
 
@@ -110,15 +116,15 @@ def _encode_url(url: str) -> str:
     return quote(url, safe=string.punctuation)
 
 
-def _choose_unguarded_backend(url: str) -> httpcore.NetworkBackend:
-    return _ProxyBackend() if outgoing_routes.current.choose_proxy(url) else httpcore.SyncBackend()
+def _choose_unguarded_backend(url: str) -> httpcore2.NetworkBackend:
+    return _ProxyBackend() if outgoing_routes.current.choose_proxy(url) else httpcore2.SyncBackend()
 
 
 def _create_tls_context(url: str) -> ssl.SSLContext | None:
     return outgoing_routes.current.create_tls_context() if url.lower().startswith("https:") else None
 
 
-class _ProxyBackend(httpcore.NetworkBackend):
+class _ProxyBackend(httpcore2.NetworkBackend):
     """Connects through a tunnel of the proxy."""
 
     def connect_tcp(
@@ -128,11 +134,11 @@ class _ProxyBackend(httpcore.NetworkBackend):
         timeout: float | None = None,
         local_address: str | None = None,
         socket_options: Any = None,
-    ) -> httpcore.NetworkStream:
+    ) -> httpcore2.NetworkStream:
         routes = outgoing_routes.current
         try:
-            stream = httpcore.SyncBackend().connect_tcp(*routes.proxy_address, timeout, local_address, socket_options)
-        except (httpcore.ConnectError, httpcore.ConnectTimeout) as error:
+            stream = httpcore2.SyncBackend().connect_tcp(*routes.proxy_address, timeout, local_address, socket_options)
+        except (httpcore2.ConnectError, httpcore2.ConnectTimeout) as error:
             raise outgoing_routes.ProxyError(f"the proxy can't be reached: {error}") from None
         try:
             routes.open_tunnel(stream.get_extra_info("socket"), host, port, timeout or TIMEOUT_S)
@@ -142,7 +148,7 @@ class _ProxyBackend(httpcore.NetworkBackend):
         return stream
 
 
-class _GuardedBackend(httpcore.NetworkBackend):
+class _GuardedBackend(httpcore2.NetworkBackend):
     """Resolves a host name once, checks the addresses, and connects to exactly these."""
 
     def __init__(self, allowed: tuple[Network, ...]) -> None:
@@ -155,13 +161,13 @@ class _GuardedBackend(httpcore.NetworkBackend):
         timeout: float | None = None,
         local_address: str | None = None,
         socket_options: Any = None,
-    ) -> httpcore.NetworkStream:
+    ) -> httpcore2.NetworkStream:
         *earlier_addresses, last_address = _list_candidates(host, port, self.allowed)
         for address in earlier_addresses:
-            with suppress(httpcore.ConnectError, httpcore.ConnectTimeout):
+            with suppress(httpcore2.ConnectError, httpcore2.ConnectTimeout):
                 short_timeout = min(timeout or TIMEOUT_S, NEXT_ADDRESS_AFTER_S)
-                return httpcore.SyncBackend().connect_tcp(address, port, short_timeout, local_address, socket_options)
-        backend = _ProxyBackend() if outgoing_routes.current.uses_proxy(host, last_address) else httpcore.SyncBackend()
+                return httpcore2.SyncBackend().connect_tcp(address, port, short_timeout, local_address, socket_options)
+        backend = _ProxyBackend() if outgoing_routes.current.uses_proxy(host, last_address) else httpcore2.SyncBackend()
         return backend.connect_tcp(last_address, port, timeout, local_address, socket_options)
 
     def connect_unix_socket(self, path: str, timeout: float | None = None, socket_options: Any = None) -> Any:

@@ -8,7 +8,7 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlencode
 
-import httpcore
+import httpcore2
 from cryptography.fernet import InvalidToken
 from django.conf import settings
 from pydantic_core import from_json
@@ -103,12 +103,12 @@ def query_prometheus(expression: str) -> list[Series]:
     headers = {"Authorization": f"Bearer {settings.PROMETHEUS_TOKEN}"} if settings.PROMETHEUS_TOKEN else {}
     try:
         response = _post_query(url, {"query": expression}, headers, timeout_s=PAGE_TIMEOUT_S, is_from_settings=True)
-    except (httpcore.UnsupportedProtocol, TypeError, ValueError):  # httpcore raises TypeError for other than ASCII
+    except (httpcore2.UnsupportedProtocol, TypeError, ValueError):  # httpcore2 raises TypeError for other than ASCII
         raise ServerError(_INVALID_URL) from None
     except outgoing_http.RequestError as error:
         if isinstance(error.cause, ValueError):
             raise ServerError(_INVALID_URL) from None
-        # Everyone can read this message, and httpcore's own text can repeat the token.
+        # Everyone can read this message, and httpcore2's own text can repeat the token.
         reason = error.cause if isinstance(error.cause, OSError) else type(error.cause).__name__
         raise ServerError(f"Prometheus does not respond ({reason}).") from None
     if response.status == HTTPStatus.UNAUTHORIZED and "@" in url:

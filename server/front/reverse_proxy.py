@@ -9,7 +9,7 @@ from email.utils import formatdate
 from pathlib import Path
 from typing import Any
 
-import httpcore
+import httpcore2
 from uvicorn._types import ASGIReceiveCallable, ASGISendCallable, HTTPRequestEvent, HTTPScope
 
 from api.problems import MEDIA_TYPE, build_body
@@ -67,7 +67,7 @@ class ReverseProxy:
     async def _take_report(self, scope: HTTPScope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
         try:
             body = b"".join([part async for part in _read_body(receive)])
-        except httpcore.WriteError:
+        except httpcore2.WriteError:
             return
         answer = await reports.accept(self.state, dict(scope["headers"]), body)
         self.state.report_counts["forwarded" if answer is None else "stored"] += 1
@@ -85,16 +85,16 @@ class ReverseProxy:
             if not await self._try_forward(scope, receive, send):
                 log.warning("no web process can be reached")
                 await _respond(send, 503, *_build_unavailable_body(scope["path"]), (b"retry-after", b"2"))
-        except httpcore.PoolTimeout as error:
+        except httpcore2.PoolTimeout as error:
             log.warning("the web process is busy: %s", error)
             await _respond(send, 503, *_build_unavailable_body(scope["path"]), (b"retry-after", b"2"))
-        except (httpcore.RemoteProtocolError, httpcore.ReadError) as error:
+        except (httpcore2.RemoteProtocolError, httpcore2.ReadError) as error:
             log.warning("the web process ended an answer: %s", error)
             await _respond(send, 502, *_build_unavailable_body(scope["path"]))
-        except (httpcore.ReadTimeout, httpcore.WriteTimeout) as error:
+        except (httpcore2.ReadTimeout, httpcore2.WriteTimeout) as error:
             log.warning("the web process did not answer in time: %r", error)
             await _respond(send, 504, *_build_problem_body(scope["path"], "not-ready", TIMEOUT_MESSAGE, status=504))
-        except httpcore.LocalProtocolError:
+        except httpcore2.LocalProtocolError:
             # The error is not logged, because it can quote a header with a token.
             await _respond(send, 400, *_build_problem_body(scope["path"], "malformed", MALFORMED_MESSAGE))
 
@@ -108,7 +108,7 @@ class ReverseProxy:
                 try:
                     async with process.stream(
                         scope["method"],
-                        httpcore.URL(scheme=b"http", host=b"web", port=None, target=_get_target(scope)),
+                        httpcore2.URL(scheme=b"http", host=b"web", port=None, target=_get_target(scope)),
                         headers=_build_forwarded_headers(scope),
                         content=_read_body(receive) if _has_body(scope) else None,
                         extensions={"timeout": TIMEOUTS},
@@ -117,14 +117,14 @@ class ReverseProxy:
                         self.web_due_at = 0.0
                         await self._relay_response(scope, response, send)
                         return True
-                except (httpcore.ConnectError, httpcore.ConnectTimeout):
+                except (httpcore2.ConnectError, httpcore2.ConnectTimeout):
                     # Nothing was sent yet, so the next process can be tried.
                     continue
-                except (httpcore.ReadTimeout, httpcore.WriteTimeout) as error:
+                except (httpcore2.ReadTimeout, httpcore2.WriteTimeout) as error:
                     if has_started:
                         raise ConnectionAbortedError("the web process stalled in the middle of an answer") from error
                     raise
-                except (httpcore.RemoteProtocolError, httpcore.ReadError) as error:
+                except (httpcore2.RemoteProtocolError, httpcore2.ReadError) as error:
                     if has_started:
                         raise ConnectionAbortedError("the web process ended in the middle of an answer") from error
                     # The process has ended. Requests that only read are sent to the next one.
@@ -134,7 +134,7 @@ class ReverseProxy:
                 return False
             await asyncio.sleep(0.1)
 
-    async def _relay_response(self, scope: HTTPScope, response: httpcore.Response, send: ASGISendCallable) -> None:
+    async def _relay_response(self, scope: HTTPScope, response: httpcore2.Response, send: ASGISendCallable) -> None:
         headers = _drop_hop_by_hop(response.headers)
         extra_body = b""
         if scope["path"] == "/metrics" and response.status == 200 and scope["method"] == "GET":
@@ -197,7 +197,7 @@ async def _read_body(receive: ASGIReceiveCallable) -> AsyncIterator[bytes]:
     while has_more:
         message = await receive()
         if message["type"] != "http.request":
-            raise httpcore.WriteError("the client went away")
+            raise httpcore2.WriteError("the client went away")
         has_more = message.get("more_body", False)
         if body := message.get("body", b""):
             yield body

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
-import httpcore
+import httpcore2
 
 from server.config.environment import env_list
 from server.config.hosts import parse_allowed_hosts
@@ -25,12 +25,12 @@ class WebProcess:
     def __init__(self, path: Path) -> None:
         # Web processes close connections after 30 idle seconds. The pool drops them earlier, so that it never uses a
         # closing one.
-        self.pool = httpcore.AsyncConnectionPool(uds=str(path), max_connections=200, keepalive_expiry=15)
+        self.pool = httpcore2.AsyncConnectionPool(uds=str(path), max_connections=200, keepalive_expiry=15)
         self.active_responses = 0
         self.is_leaving = False
 
     @contextlib.asynccontextmanager
-    async def stream(self, *request: Any, **kwargs: Any) -> AsyncIterator[httpcore.Response]:
+    async def stream(self, *request: Any, **kwargs: Any) -> AsyncIterator[httpcore2.Response]:
         self.active_responses += 1
         try:
             async with self.pool.stream(*request, **kwargs) as response:
@@ -96,11 +96,11 @@ def is_live(path: Path) -> bool:
     allowed_hosts = parse_allowed_hosts(env_list("ALLOWED_HOSTS"))
     host = next((name.lstrip(".") for name in allowed_hosts if name != "*"), "127.0.0.1")
     try:
-        with httpcore.ConnectionPool(uds=str(path)) as pool:
+        with httpcore2.ConnectionPool(uds=str(path)) as pool:
             return (
                 pool.request("GET", f"http://{host}/healthz/live", extensions={"timeout": {"read": 30}}).status == 200
             )
-    except (httpcore.NetworkError, httpcore.ProtocolError, httpcore.TimeoutException):
+    except (httpcore2.NetworkError, httpcore2.ProtocolError, httpcore2.TimeoutException):
         return False
 
 

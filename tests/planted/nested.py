@@ -17,7 +17,7 @@ import django.template
 import django.test
 import django.urls
 import graphql
-import httpcore
+import httpcore2
 import hypothesis
 import jsonschema
 import markdown_it
@@ -28,7 +28,7 @@ import redis
 import yaml
 
 PRELOADED_MODULES = (
-    *(celery.app, django, graphql, httpcore, hypothesis, jsonschema),
+    *(celery.app, django, graphql, httpcore2, hypothesis, jsonschema),
     *(markdown_it, psycopg, pydantic, pytest, redis, yaml),
 )
 EXTRA_MODULES = (
