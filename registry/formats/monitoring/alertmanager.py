@@ -228,14 +228,22 @@ def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) 
 def _list_slack_configs(route: Route, *, has_shared_secret: bool) -> list[dict[str, Any]]:
     """Return the route's own webhook, and the shared one. Alertmanager logs a missing file and uses the other."""
     channel = escape_template(route.target)
-    config = {"api_url_file": _get_secret_path(route), "channel": channel, "text": TEXT}
-    config |= {"title": HEADLINE, "title_link": PROBLEM_URL}
+    config = {"api_url_file": _get_secret_path(route), "channel": channel, "text": _escape_for_slack(TEXT)}
+    headline = _escape_for_slack(HEADLINE)
+    # Phones show the fallback.
+    config |= {"title": headline, "fallback": headline, "title_link": PROBLEM_URL}
     if not has_shared_secret:
         return [config]
     footer = (
         f"For {channel}, sent with the shared webhook. Put that channel's own webhook into {_get_secret_path(route)}."
     )
     return [config, config | {"api_url_file": f"{SECRETS}/slack", "footer": footer}]
+
+
+def _escape_for_slack(template: str) -> str:
+    """Keep people's text from becoming markup, such as `<!channel>`. Alertmanager passes it on unchanged."""
+    filters = 'reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"'
+    return re.sub(r"\.Annotations\.(summary|description)", rf"\g<0> | {filters}", template)
 
 
 def _get_secret_path(route: Route) -> str:

@@ -108,3 +108,10 @@
     - 'redrive/ordinary-event > progress > sent: 0 became 1'
     - 'redrive/ordinary-event > progress > skipped: 1 became 0'
     - 'redrive/ordinary-event > progress > total: 0 became 1'
+
+- reason: Slack read names in alerts as markup, such as a call to the whole channel.
+  test: tests/registry/formats/monitoring/test_other_forms.py::test_names_stay_text_in_slack
+  wrong_until: 0.5.0
+  differences:
+    - 'monitoring/alertmanager* > slack*onfigs > #? > text: * became *summary | reReplaceAll*'
+    - 'monitoring/alertmanager* > slack*onfigs > #? > title: * became *summary | reReplaceAll*'

@@ -1,5 +1,6 @@
 """The rules and routes for the Prometheus Operator, and as a part of an existing file."""
 
+import json
 import subprocess
 
 import pytest
@@ -93,3 +94,15 @@ def test_files_name_the_standard_rows_whose_blanks_are_open(tmp_path):
     rules = yaml.safe_load(files["prometheus-rules"])["groups"][0]["rules"]
     [dead_letter_alert] = [rule for rule in rules if "alert" in rule and "dlq_depth" in rule["expr"]]
     assert dead_letter_alert.get("for", "0s") == "0s"
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize("field", ["title", "fallback", "text"])
+def test_names_stay_text_in_slack(texts, tmp_path, field):
+    receivers = {receiver["name"]: receiver for receiver in yaml.safe_load(texts["alertmanager"])["receivers"]}
+    template = receivers["slack: #checkout"]["slack_configs"][0][field]
+    alert = {"status": "firing", "annotations": {"summary": "R&D <!channel>", "description": "Call <@ops>"}}
+    (tmp_path / "alerts.json").write_text(json.dumps({"alerts": [alert]}))
+    options = ["--template.glob=none", "--template.data=alerts.json", f"--template.text={template}"]
+    text = subprocess.check_output([find_program("amtool"), "template", "render", *options], cwd=tmp_path, text=True)
+    assert text.startswith("R&amp;D &lt;!channel&gt;") and "<" not in text
