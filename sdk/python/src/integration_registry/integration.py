@@ -2,6 +2,7 @@
 
 import itertools
 import logging
+import os
 import threading
 import time
 from collections import deque
@@ -66,7 +67,9 @@ class Outlet:
         """Return the program's own URL, or the endpoint. A forked process catches up before the call begins."""
         if base_url is None:
             return self.endpoint()
-        self.integration.registry.catch_up()
+        registry = self.integration.registry
+        if registry.caught_up_process_id != os.getpid():
+            registry.catch_up()
         return str(base_url)
 
     def observe(self, call: CallState) -> None:
@@ -126,7 +129,8 @@ class Integration:
     @property
     def held(self) -> Held | None:
         """The current settings with their source, or None if there are none."""
-        self.registry.catch_up()
+        if self.registry.caught_up_process_id != os.getpid():
+            self.registry.catch_up()
         return self._follower.held
 
     @property

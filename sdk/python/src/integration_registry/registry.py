@@ -99,6 +99,8 @@ class Registry(forks.ForkAware):
         self._lock = threading.Lock()
         self._first_turn_done = threading.Event()
         self._catch_up_ends_at = 0.0
+        self.caught_up_process_id = 0
+        """The process that needs no further `catch_up`. Each call compares it with its own."""
         self._wake, self._report_due, self._stream_wake = threading.Event(), threading.Event(), threading.Event()
         self._reconnection = Reconnection(self._random)
 
@@ -144,7 +146,8 @@ class Registry(forks.ForkAware):
         self.start()
         if self._has_inherited_settings and self._threads:
             self._first_turn_done.wait(max(0.0, self._catch_up_ends_at - time.monotonic()))
-            self._has_inherited_settings = False
+        if not hosts.is_loading_in_uwsgi_master():
+            self.caught_up_process_id = os.getpid()
 
     def close(self, *, wait_s: float = 3.0) -> None:
         """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones.
