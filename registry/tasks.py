@@ -33,10 +33,9 @@ from registry.services.change_sets import previews, runs
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
-    health_history,
     pact_broker,
+    sampling,
     scenario_results,
-    service_levels,
     synthetic_runs,
 )
 from registry.services.monitoring.observations import comparing, past, reading
@@ -217,8 +216,8 @@ recheck = define("recheck", rechecks.recheck, obstacles.check_due)
 remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
 announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
 survey = define("survey", surveys.run)
-take_traffic_snapshot = define("take_traffic_snapshot", service_levels.take_snapshot)
-sample_health = define("sample_health", health_history.sample)
+take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
+sample_health = define("sample_health", sampling.sample)
 continue_searches = define("continue_searches", content_search.continue_searches)
 continue_change_sets = define("continue_change_sets", runs.continue_all)
 check_books = define("check_books", ledger.check, causes.recount_open)

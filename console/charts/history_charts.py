@@ -2,11 +2,12 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from django.http import Http404, HttpResponse, JsonResponse
 from django.shortcuts import render
+from django.utils import timezone
 
 from console.current_user import get_user
 from console.integration import subject
@@ -18,8 +19,8 @@ from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring.health import Health
-from registry.services.monitoring import health_history
-from registry.services.monitoring.health_history import MEASURES, PERIODS
+from registry.services.monitoring import history
+from registry.services.monitoring.history import MEASURES, PERIODS
 from registry.telemetry.current import FEW_CALLS, Doubt, Reading
 
 MAX_MARKS = 50
@@ -64,7 +65,7 @@ def build_context(
 ) -> dict[str, Any]:
     """Return the charts that have data, and the titles of those that the design calls for and that have none."""
     period = _choose_period(request)
-    measured = health_history.list_measured(integration, environment, PERIODS[period])
+    measured = history.list_measured(integration, environment, PERIODS[period])
     if compute_allowed_share(record.sla) is None:
         measured.discard("month_calls")
     reading = health.headline
@@ -116,8 +117,11 @@ def _build_latency_heading(
 ) -> dict[str, Any]:
     """It stands under the reading's period, so it covers that period and not the chart's last point."""
     if reading and reading.calls:
-        traffic = health_history.load_traffic_since(integration, environment, reading.starts_at)
-        if traffic.get("p99_ms") is not None:
+        # Samples are a minute apart, so this begins with the nearest one.
+        start = reading.starts_at - timedelta(seconds=30)
+        calls = history.load_calls(integration.pk, start, timezone.now()).get(environment.pk)
+        if calls and any(calls.buckets):
+            traffic = calls.traffic
             return {"current": f"p99 {traffic['p99_ms']:,} ms", "detail": f"p50 {traffic['p50_ms']:,} ms"}
     return {"current": "Not known"}
 
@@ -147,8 +151,8 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
     period_name = _choose_period(request)
     period = PERIODS[period_name]
     sla = ServiceLevels.model_validate(integration.in_force.document.get("sla", {}) if integration.in_force else {})
-    history = health_history.load(integration, environment, period, compute_allowed_share(sla))
-    values_by_time = history.values_by_time
+    series = history.load(integration, environment, period, compute_allowed_share(sla))
+    values_by_time = series.values_by_time
     marks = _list_marks(integration, environment, since=min(values_by_time))
     if request.GET.get("format") == "json":
         return JsonResponse(
@@ -157,7 +161,7 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
                 "step": period.step_seconds,
                 "series": {name: [values[name] for values in values_by_time.values()] for name in MEASURES},
                 "labels": {name: label for chart in CHARTS.values() for name, label in chart.lines.items()},
-                "sources": history.sources,
+                "sources": series.sources,
                 "levels": _get_levels(sla),
                 "marks": [{"time": at.timestamp(), "kind": kind, "label": label} for at, kind, label in marks],
             }
@@ -173,7 +177,7 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
         "columns": columns.values(),
         "rows": [(at, cells) for at, cells in rows if any(cell is not None for cell in cells)],
         "marks": marks,
-        "sources": history.sources,
+        "sources": series.sources,
     }
     return render(request, "console/monitoring/chart_table.html", context)
 

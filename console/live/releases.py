@@ -28,7 +28,7 @@ from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
 from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
-from registry.services.monitoring import periods
+from registry.services.monitoring.history import load_around
 from registry.services.withholding import guards
 from registry.support.errors import DomainError, Invalid
 
@@ -88,7 +88,7 @@ def diff(request: PageRequest, slug: str) -> HttpResponse:
         "old": old,
         "new": new,
         "forced": forced,
-        "periods": dict(zip(("Before", "After"), periods.load_around(new), strict=True)),
+        "periods": dict(zip(("Before", "After"), load_around(new), strict=True)),
     }
     return render_comparison(request, integration, before, after, context)
 

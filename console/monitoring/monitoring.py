@@ -3,6 +3,8 @@
 from dataclasses import replace
 from typing import Any
 
+from django.utils import timezone
+
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
@@ -13,17 +15,9 @@ from registry.formats.monitoring.observed_rules import describe_sources
 from registry.formats.monitoring.routes import build_plan
 from registry.models import Environment, Integration
 from registry.services.live import pact_status
-from registry.services.monitoring import (
-    badges,
-    current,
-    designs,
-    periods,
-    prometheus,
-    service_levels,
-    synthetic_checks,
-    timeline,
-)
+from registry.services.monitoring import badges, current, designs, history, prometheus, synthetic_checks, timeline
 from registry.services.promql import ServerError
+from registry.telemetry.current import SDK
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
 COLUMNS = (
@@ -74,21 +68,21 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
 
 
 def _load_current_values(integration: Integration, design: Subject) -> dict[Environment, list[float | None]]:
-    """Return the values of COLUMNS. Telemetry takes precedence over the reports of SDKs."""
-    performances, allowed = service_levels.load_by_environment(integration), compute_budget(design)
-    observed = periods.load_observed(integration, current.WINDOW)
+    """Return the values of COLUMNS."""
+    now = timezone.now()
+    budgets = history.load_budgets(integration, compute_budget(design))
+    last_hour = history.load_calls(integration.pk, now - current.WINDOW, now)
     values_by_environment: dict[Environment, list[float | None]] = {}
     for health in current.load_by_environment(integration):
-        performance = performances.get(health.environment.pk)
-        if period := observed.get(health.environment.pk):
-            health = replace(health, calls=period.calls, failed=period.failed_calls)
-            performance = period.performance
+        calls = last_hour.get(health.environment.pk)
+        if calls and calls.source != SDK:
+            health = replace(health, calls=calls.count, failed=calls.failed)
         values_by_environment[health.environment] = [
             health.calls,
             health.failed,
-            performance.p50_ms if performance else None,
-            performance.p99_ms if performance else None,
-            performance.compute_budget_left(allowed) if performance else None,
+            calls.traffic["p50_ms"] if calls else None,
+            calls.traffic["p99_ms"] if calls else None,
+            budgets.get(health.environment.pk),
             health.open_breakers,
             health.consumer_lag,
             health.dead_letters,

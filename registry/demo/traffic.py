@@ -18,9 +18,8 @@ from registry.demo.dead_letters import INTEGRATION as LOYALTY
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
 from registry.models import HealthPoint, Person, Release, TrafficMinute, TrafficSnapshot, TrafficTotal
 from registry.models.live.instances import TRAFFIC_RETENTION
-from registry.models.monitoring.health_points import RETENTION_BY_STEP
-from registry.services.monitoring import alerts, service_levels
-from registry.services.monitoring.service_levels import WINDOW
+from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP
+from registry.services.monitoring import alerts, sampling
 
 MAX_DRAWS = 200
 """Up to this many calls get a random latency each. More are spread by their expected shares."""
@@ -46,7 +45,7 @@ def load_past_traffic() -> None:
     for deployment in services.load_deployments():
         for traffic in deployment.traffic:
             _load_contract(deployment, traffic, incidents, now)
-    service_levels.take_snapshot(at=now)
+    sampling.take_snapshot(at=now)
     alerts.receive([_build_alert(incident, now) for incident in incidents if incident.alert], by=by)
 
 
@@ -57,7 +56,7 @@ def _load_contract(deployment: Deployment, traffic: Traffic, incidents: list[Inc
     own_incidents = [
         incident for incident in incidents if is_production and incident.integration == traffic.integration
     ]
-    times = _list_sample_times(max(first_release.released_at, now - 2 * WINDOW), now)
+    times = _list_sample_times(max(first_release.released_at, now - 2 * BUDGET_WINDOW), now)
     samples = _simulate(deployment, traffic, own_incidents, times)
     last = samples[-1]
     total = TrafficTotal.objects.create(
@@ -82,7 +81,7 @@ def _list_sample_times(start: datetime, now: datetime) -> list[datetime]:
     times = {start, now}
     for step_seconds, retention in RETENTION_BY_STEP.items():
         at = _round_down(now, step_seconds)
-        oldest = start if retention > WINDOW else max(start, now - retention)
+        oldest = start if retention > BUDGET_WINDOW else max(start, now - retention)
         while at > oldest:
             times.add(at)
             at -= timedelta(seconds=step_seconds)
@@ -152,7 +151,7 @@ def _build_points(
     times = [sample.at for sample in samples]
     points: dict[tuple[int, datetime], HealthPoint] = {}
     for sample in samples[1:]:
-        month_ago = samples[max(bisect_right(times, sample.at - WINDOW) - 1, 0)]
+        month_ago = samples[max(bisect_right(times, sample.at - BUDGET_WINDOW) - 1, 0)]
         # A sample at the end of an interval still belongs to it.
         sampled_at = sample.at - timedelta(microseconds=1)
         for step_seconds, retention in RETENTION_BY_STEP.items():
@@ -179,7 +178,7 @@ def _build_points(
 
 
 def _iter_snapshots(total: TrafficTotal, samples: list[Sample]) -> Iterator[TrafficSnapshot]:
-    oldest = samples[-1].at - WINDOW - timedelta(days=1)
+    oldest = samples[-1].at - BUDGET_WINDOW - timedelta(days=1)
     for sample in samples:
         if sample.at >= oldest and sample.at == _round_down(sample.at, 3_600):
             yield TrafficSnapshot(

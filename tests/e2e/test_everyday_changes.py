@@ -11,7 +11,7 @@ from registry.demo import files
 from registry.models import Environment, Override, Person, Release, Review, System
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, IntegrationReport
-from registry.services.monitoring import health_history
+from registry.services.monitoring import sampling
 
 pytestmark = pytest.mark.browser
 OVERVIEW = "/integrations/orders-to-payments/"
@@ -97,7 +97,7 @@ def test_the_banner_of_an_outage_stops_retries(visit: Callable[..., Page]) -> No
         integrations={"orders-to-payments": IntegrationReport(breakers={"payments-api": Breaker("open", now)})},
         now=now,
     )
-    health_history.sample()
+    sampling.sample()
     effort = Effort(page)
     page.locator(".outage").get_by_role("link", name="Stop retries").click()
     page.keyboard.type("The bank is down")

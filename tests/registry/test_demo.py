@@ -45,7 +45,7 @@ from registry.models import (
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances
-from registry.services.monitoring import health_history
+from registry.services.monitoring import history, sampling
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.slow
@@ -273,14 +273,12 @@ def test_running_services_continue_a_history_of_weeks(db: None, tmp_path: Path) 
         started_at=now,
         integrations={payments.slug: instances.IntegrationReport(counters=counters)},
     )
-    health_history.sample()
+    sampling.sample()
     newest = payments.traffic_totals.get(environment=production)
     points = HealthPoint.objects.filter(integration=payments, environment=production, step_seconds=60)
     assert points.latest("starts_at").calls == newest.calls > 1_000_000
-    for period in health_history.PERIODS.values():
-        intervals = list(health_history.load(payments, production, period, Decimal("0.0005")).values_by_time.values())[
-            :-2
-        ]
+    for period in history.PERIODS.values():
+        intervals = list(history.load(payments, production, period, Decimal("0.0005")).values_by_time.values())[:-2]
         assert all(60 < (interval["calls"] or 0) < 200 for interval in intervals), period
         assert all(0 < (interval["budget_percent"] or 0) < 100 for interval in intervals), period
     assert max(interval["open_breakers"] or 0 for interval in intervals) == 2

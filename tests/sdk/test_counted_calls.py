@@ -1,10 +1,12 @@
 """What a real registry counts of the calls of a short job."""
 
+from decimal import Decimal
+
 from integration_registry import Integration as SdkIntegration
 from sdk_contract.provider import Provider
 
 from registry.models import TrafficTotal
-from registry.services.monitoring import service_levels
+from registry.services.monitoring import history, sampling
 from tests.sdk.conftest import Change
 
 
@@ -18,5 +20,5 @@ def test_calls_that_succeed_after_a_retry_use_no_error_budget(
     total = TrafficTotal.objects.get()
     assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (3, 0, 5, 2)
     assert sum(total.latency[:-1]) == 3
-    [performance] = service_levels.load_by_environment(change.integration).values()
-    assert (performance.attempted, performance.failed) == (3, 0)
+    sampling.sample()
+    assert list(history.load_budgets(change.integration, Decimal("0.01")).values()) == [100]

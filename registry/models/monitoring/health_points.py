@@ -1,6 +1,7 @@
 """The history of an integration's health, for charts."""
 
 from datetime import timedelta
+from decimal import Decimal
 
 from django.contrib.postgres.fields import ArrayField
 from django.db import models
@@ -10,6 +11,7 @@ from ..catalog import Environment
 
 RETENTION_BY_STEP = {60: timedelta(hours=2), 900: timedelta(hours=26), 7_200: timedelta(days=31)}
 """The lengths of intervals in seconds, and how long each is kept."""
+BUDGET_WINDOW = timedelta(days=30)
 
 
 class HealthPoint(models.Model):
@@ -44,3 +46,9 @@ class HealthPoint(models.Model):
             ),
         )
         indexes = (models.Index(fields=("step_seconds", "starts_at"), name="health_point_by_age"),)
+
+    def compute_budget_left(self, allowed_share: Decimal | None) -> int | None:
+        """Return the percentage of the error budget that is left. It is negative if too many calls failed."""
+        if not allowed_share or not self.month_calls or self.is_uncertain:
+            return None
+        return round(100 * (1 - Decimal(self.month_failed or 0) / self.month_calls / allowed_share))

@@ -13,7 +13,7 @@ from registry.design.record.contracts import Contract
 from registry.models import Environment, HealthPoint, System
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
-from registry.services.monitoring import health_history
+from registry.services.monitoring import sampling
 from tests import landscape
 from tests.console.browsing import browse, text
 from tests.queries import QueryLimit
@@ -45,7 +45,7 @@ def report(approved):
         instances.report(
             **place, instance=instance, sdk="x", started_at=started_at, integrations={approved.slug: state}, now=at
         )
-        health_history.sample(at=at)
+        sampling.sample(at=at)
 
     return send
 
@@ -89,7 +89,7 @@ def test_charts_have_service_levels_and_marks(approved, just_now, ann):
 
 def test_old_points_are_deleted(report):
     report(0, 10)
-    health_history.sample(at=timezone.now() + timedelta(days=2))
+    sampling.sample(at=timezone.now() + timedelta(days=2))
     assert list(HealthPoint.objects.values_list("step_seconds", flat=True)) == [7_200]
 
 
@@ -106,7 +106,7 @@ def test_the_overview_says_what_needs_attention(approved, ann, report):
     assert "No service is connected yet." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
-    with QueryLimit(22):
+    with QueryLimit(21):
         page = text(client.get(url))
     assert "Breaker open in 1 of 2." in page
     assert "Circuit breaker open in 1 of 2" in page

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.models import LeftOutCalls, Notice
 from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
-from registry.services.monitoring import health_history
+from registry.services.monitoring import sampling
 from tests import landscape
 from tests.console.browsing import browse, text
 from tests.reporting import SLUG, send_report
@@ -40,7 +40,7 @@ class Service:
             send_report(
                 started_at=self.started_at, counters=counters, breakers={"payments-api": Breaker(breaker, since)}
             )
-            health_history.sample()
+            sampling.sample()
 
 
 @pytest.fixture

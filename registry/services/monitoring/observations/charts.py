@@ -13,8 +13,7 @@ from django.db.models import Exists, OuterRef
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import InstanceReport, Measurement
-from registry.models.monitoring.health_points import RETENTION_BY_STEP
-from registry.services.monitoring.service_levels import WINDOW
+from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP
 from registry.telemetry.readings import PairReading
 from registry.telemetry.summary import MAX_UNKNOWN_SHARE, Summary
 
@@ -104,7 +103,8 @@ class Growth:
             }
             for key, (calls, failed, *latency) in self.counts.items()
         ]
-        params: dict[str, Any] = {"environment": self.environment_id, "now": self.now, "month_ago": self.now - WINDOW}
+        params: dict[str, Any] = {"environment": self.environment_id, "now": self.now}
+        params["month_ago"] = self.now - BUDGET_WINDOW
         params |= {"steps": list(RETENTION_BY_STEP), "longest": max(RETENTION_BY_STEP)}
         with connection.cursor() as cursor:
             cursor.execute(_CONTINUE, params | {"growths": json.dumps(growths)})

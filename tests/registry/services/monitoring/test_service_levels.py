@@ -8,8 +8,9 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration, TrafficSnapshot, TrafficTotal
-from registry.services.monitoring import service_levels
+from registry.services.monitoring import history, sampling
 from tests.landscape import Catalog
+from tests.reporting import send_report
 
 FAST, SLOW = LATENCY_BUCKETS_MS.index(100), LATENCY_BUCKETS_MS.index(1_000)
 
@@ -35,22 +36,23 @@ def record_traffic(
             "latency": build_latency(calls - slow, slow),
         },
     )
-    service_levels.take_snapshot(at=at)
+    sampling.take_snapshot(at=at)
+    send_report(at=at, started_at=at)
+    sampling.sample(at=at)
 
 
 def test_error_budget_covers_a_month_and_latency_the_last_hour(approved: Integration, catalog: Catalog) -> None:
-    assert service_levels.load_by_environment(approved) == {}
+    assert history.load_budgets(approved, None) == {}
     now = timezone.now()
     record_traffic(approved, catalog, now - timedelta(days=30, hours=2), calls=1_000, failures=900, slow=1_000)
-    record_traffic(approved, catalog, now - timedelta(hours=2), calls=9_000, failures=905, slow=1_000)
+    record_traffic(approved, catalog, now - timedelta(hours=1), calls=9_000, failures=905, slow=1_000)
     record_traffic(approved, catalog, now, calls=11_000, failures=910, slow=1_100)
-    levels = service_levels.load_by_environment(approved)[catalog.environments["production"].pk]
-    assert (levels.attempted, levels.failed) == (10_000, 10)
-    assert levels.compute_budget_left(Decimal("0.005")) == 80
-    assert levels.compute_budget_left(Decimal("0.0005")) == -100
-    assert levels.compute_budget_left(None) is None
+    production_id = catalog.environments["production"].pk
+    for allowed_share, budget_left in ((Decimal("0.005"), 80), (Decimal("0.0005"), -100), (None, None)):
+        assert history.load_budgets(approved, allowed_share) == {production_id: budget_left}
+    calls = history.load_calls(approved.pk, now - timedelta(hours=1), now)[production_id]
     # 1,900 of the last 2,000 calls took 50 to 100 ms, the others 500 to 1,000 ms.
-    assert (levels.p50_ms, levels.p99_ms) == (76, 900)
+    assert calls and (calls.traffic["p50_ms"], calls.traffic["p99_ms"]) == (76, 900)
 
 
 def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
@@ -59,9 +61,9 @@ def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
     midnight = timezone.now().replace(hour=0, minute=5)
     record_traffic(approved, catalog, midnight - timedelta(days=40), calls=1, failures=0, slow=0)
     for hours in range(0, 24 * 5, 6):
-        service_levels.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours))
-        service_levels.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours, minutes=10))
-    service_levels.take_snapshot(at=midnight)
+        sampling.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours))
+        sampling.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours, minutes=10))
+    sampling.take_snapshot(at=midnight)
     snapshot_times = list(TrafficSnapshot.objects.order_by("at").values_list("at", flat=True))
     assert [taken_at.hour for taken_at in snapshot_times] == [0, 0, 0, 0, 6, 12, 18, 0, 6, 12, 18, 0][
         -len(snapshot_times) :
@@ -75,4 +77,4 @@ def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
     ids=["none", "first bucket", "beyond the last", "last call"],
 )
 def test_percentiles_are_estimated_within_a_bucket(counts: list[int], percent: int, ms: int | None) -> None:
-    assert service_levels.estimate_percentile(counts, percent) == ms
+    assert history.estimate_percentile(counts, percent) == ms

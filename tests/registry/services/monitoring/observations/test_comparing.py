@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
 from registry.models import (
     Comment,
+    HealthPoint,
     InstanceReport,
     NameRule,
     Notice,
@@ -22,7 +23,7 @@ from registry.models import (
 )
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
-from registry.services.monitoring import designs, health_history, periods
+from registry.services.monitoring import designs, history, sampling
 from registry.services.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.support.errors import Conflict
 from tests import landscape, states
@@ -257,13 +258,14 @@ def test_rules_warn_about_the_measured_load_after_an_hour(approved, per_minute, 
 def test_charts_budget_and_release_check_follow_the_telemetry(approved, production):
     observe(Calls(failure_share=0.003), minutes_ago=range(14, 3, -1))
     observe(Calls(failure_share=0.5), minutes_ago=(3, 2, 1, 0))
-    health_history.sample()
-    history = health_history.load(approved, production, health_history.PERIODS["hour"], None)
-    assert history.sources == ["OpenTelemetry HTTP client"]
-    last = [values for values in history.values_by_time.values() if values["calls"]][-1]
+    sampling.sample()
+    hour = history.load(approved, production, history.PERIODS["hour"], None)
+    assert hour.sources == ["OpenTelemetry HTTP client"]
+    last = [values for values in hour.values_by_time.values() if values["calls"]][-1]
     assert (last["calls"], last["error_percent"], last["p99_ms"]) == pytest.approx((100, 50, 235), rel=0.1)
-    period = periods.load_observed(approved, timedelta(hours=1))[production.pk]
-    assert period.last.month_failed == pytest.approx(203, abs=2), "fractions of failures add up"
+    assert HealthPoint.objects.latest("sampled_at").month_failed == pytest.approx(203, abs=2), (
+        "fractions of failures add up"
+    )
     checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
     assert checks["observed_errors"].state == "failed"
     assert checks["observed_errors"].text.startswith("OpenTelemetry HTTP client: ")
@@ -301,10 +303,10 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
     release.released_at = timezone.now() - timedelta(minutes=4.5)
     observe(Calls(failure_share=0.2), minutes_ago=(9, 8, 7, 6, 5))
     observe(Calls(), minutes_ago=(4, 3, 2))
-    assert [period and period.traffic["error_percent"] for period in periods.load_around(release)] == pytest.approx(
+    assert [period and period.traffic["error_percent"] for period in history.load_around(release)] == pytest.approx(
         [20, 0], abs=1
     )
-    after = periods.load_around(release)[1]
+    after = history.load_around(release)[1]
     assert after and after.latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
 
 

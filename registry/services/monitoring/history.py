@@ -1,0 +1,236 @@
+"""The calls of an integration in any period, whichever source counted them. The cost is the same for any fleet."""
+
+from collections import defaultdict
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from itertools import accumulate
+
+from django.db.models import Count, Exists, F, OuterRef, Q, QuerySet
+from django.utils import timezone
+
+from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.models import Environment, HealthPoint, Integration, Release
+from registry.models.monitoring.health_points import RETENTION_BY_STEP
+from registry.services.monitoring import minutes
+from registry.telemetry.current import SDK
+from registry.telemetry.reported import read_minutes
+from registry.telemetry.wording import format_period
+
+LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: timedelta(days=1)}
+"""How long before and after a release the calls are compared."""
+MEASURES = (
+    "calls",
+    "error_percent",
+    "p50_ms",
+    "p99_ms",
+    "budget_percent",
+    "open_breakers",
+    "consumer_lag",
+    "dead_letters",
+)
+Values = dict[str, float | None]
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    values_by_time: dict[datetime, Values]
+    sources: list[str]
+    """Where the calls come from."""
+
+
+@dataclass(frozen=True, slots=True)
+class Period:
+    label: str
+    length: timedelta
+    step_seconds: int
+
+
+PERIODS = {
+    "hour": Period("Hour", timedelta(hours=1), 60),
+    "day": Period("Day", timedelta(days=1), 900),
+    "week": Period("Week", timedelta(days=7), 7_200),
+    "month": Period("30 days", timedelta(days=30), 7_200),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Calls:
+    """The calls between two samples."""
+
+    source: str
+    seconds: float
+    count: int
+    failed: int | None
+    """None if calls may have failed unseen."""
+    buckets: list[int]
+
+    @property
+    def length(self) -> str:
+        return format_period(self.seconds)
+
+    @property
+    def traffic(self) -> Values:
+        error_percent = None
+        if self.count and self.failed is not None:
+            # The totals of telemetry are rounded, so that failures can be one ahead.
+            error_percent = round(100 * min(self.failed, self.count) / self.count, 2)
+        return {
+            "calls": round(60 * self.count / self.seconds, 1),
+            "error_percent": error_percent,
+            "p50_ms": estimate_percentile(self.buckets, 50),
+            "p99_ms": estimate_percentile(self.buckets, 99),
+        }
+
+    @property
+    def latency_bounds(self) -> dict[str, int]:
+        """The upper ends of the percentiles' buckets. Telemetry has other buckets, so a value within one is a guess."""
+        bounds = {}
+        for name in ("p50_ms", "p99_ms"):
+            if self.source != SDK and (ms := self.traffic[name]) is not None:
+                bounds[name] = min(limit for limit in LATENCY_BUCKETS_MS if limit >= ms)
+        return bounds
+
+
+def load_calls(integration_id: int, start: datetime, end: datetime, step_seconds: int = 60) -> dict[int, Calls | None]:
+    """Return the calls by the ID of their environment. One query."""
+    counted = _select_points(integration_id, step_seconds).filter(sampled_at__range=(start, end), calls__isnull=False)
+    points_by_environment = defaultdict(list)
+    for point in counted:
+        if vars(point)["is_first"] and not point.source and point.starts_at >= start:
+            points_by_environment[point.environment_id].append(_build_zero_before(point))
+        points_by_environment[point.environment_id].append(point)
+    return {environment_id: _subtract(points) for environment_id, points in points_by_environment.items()}
+
+
+def load_around(release: Release) -> tuple[Calls | None, Calls | None]:
+    """Return the calls before and after a release. They don't reach beyond the releases next to it."""
+    at = release.released_at
+    age = timezone.now() - at
+    step = next(
+        (step for step, length in LENGTH_BY_STEP.items() if age + length < RETENTION_BY_STEP[step]), max(LENGTH_BY_STEP)
+    )
+    place = Q(integration=release.integration_id, environment=release.environment_id)
+    neighbors = Release.objects.filter(place, released_at__range=(at - LENGTH_BY_STEP[step], at + LENGTH_BY_STEP[step]))
+    times = list(neighbors.values_list("released_at", flat=True))
+    start = max((time for time in times if time < at), default=at - LENGTH_BY_STEP[step])
+    end = min((time for time in times if time > at), default=at + LENGTH_BY_STEP[step])
+    before = load_calls(release.integration_id, start, at, step)
+    after = load_calls(release.integration_id, at, end, step)
+    return before.get(release.environment_id), after.get(release.environment_id)
+
+
+def load_budgets(integration: Integration, allowed_share: Decimal | None) -> dict[int, int | None]:
+    """Return the percentage of the error budget that is left, by the ID of the environment."""
+    points = HealthPoint.objects.filter(integration=integration, step_seconds=max(RETENTION_BY_STEP))
+    latest = points.exclude(calls=None).order_by("environment_id", "-starts_at").distinct("environment_id")
+    return {point.environment_id: point.compute_budget_left(allowed_share) for point in latest}
+
+
+def load(integration: Integration, environment: Environment, period: Period, allowed_share: Decimal | None) -> History:
+    """Return the values of MEASURES for each interval of the period, the oldest first.
+
+    `allowed_share` is the share of calls that may fail.
+    """
+    step = timedelta(seconds=period.step_seconds)
+    now_seconds = int(timezone.now().timestamp())
+    last_start = datetime.fromtimestamp(now_seconds - now_seconds % period.step_seconds, UTC)
+    starts = [last_start - step * age for age in reversed(range(period.length // step))]
+    points = _select_points(integration.pk, period.step_seconds).filter(environment=environment)
+    points = points.filter(starts_at__range=(starts[0] - step, last_start))
+    points_by_start = {point.starts_at: point for point in points}
+    values_by_time = {
+        start: _compute_values(points_by_start.get(start), points_by_start.get(start - step), allowed_share)
+        for start in starts
+    }
+    sources_by_time = {point.starts_at: point.source or SDK for point in points if point.calls is not None}
+    if period.step_seconds == 60:
+        _fill_gaps(values_by_time, sources_by_time, minutes.load(integration.pk, environment.pk))
+    return History(values_by_time, sorted(set(sources_by_time.values())))
+
+
+def _fill_gaps(
+    values_by_time: dict[datetime, Values], sources_by_time: dict[datetime, str], reported: minutes.MinutesByContract
+) -> None:
+    """After a pause of the SDKs, as between the runs of a script, there is no earlier sample to subtract."""
+    minutes_by_start = defaultdict(list)
+    for contract_minutes in reported.values():
+        for minute in contract_minutes:
+            minutes_by_start[minute.starts_s].append(minute)
+    starts = list(values_by_time)
+    if values_by_time[starts[-2]]["calls"] is not None and starts[-1] not in sources_by_time:
+        starts.pop()  # Its sample is still to come.
+    source = next(iter(sources_by_time.values()), SDK)
+    for start in starts:
+        source = sources_by_time.get(start, source)
+        if source == SDK and values_by_time[start]["calls"] is None and start.timestamp() in minutes_by_start:
+            reading = read_minutes(minutes_by_start[start.timestamp()])
+            values_by_time[start] |= Calls(SDK, 60, reading.calls, reading.failed, []).traffic
+
+
+def list_measured(integration: Integration, environment: Environment, period: Period) -> set[str]:
+    """Return the columns of health points that have a value in the period, without reading the points."""
+    points = HealthPoint.objects.filter(integration=integration, environment=environment)
+    points = points.filter(step_seconds=period.step_seconds, starts_at__gt=timezone.now() - period.length)
+    columns = ("calls", "latency", "month_calls", "open_breakers", "consumer_lag", "dead_letters")
+    counts = points.aggregate(**{f"{column}_count": Count(column) for column in columns})
+    return {column for column in columns if counts[f"{column}_count"]}
+
+
+def _select_points(integration_id: int, step_seconds: int) -> QuerySet[HealthPoint]:
+    """Add `is_first`: whether a point's totals began in its interval. Older short intervals may have been deleted."""
+    points = HealthPoint.objects.filter(integration=integration_id)
+    earlier = points.filter(environment=OuterRef("environment"), sampled_at__lt=OuterRef("starts_at"), calls__gt=0)
+    is_first = Q(calls=F("month_calls"), calls__gt=0) & ~Exists(earlier)
+    return points.filter(step_seconds=step_seconds).annotate(is_first=is_first).order_by("starts_at")
+
+
+def _build_zero_before(point: HealthPoint) -> HealthPoint:
+    sampled_at = point.sampled_at - timedelta(seconds=point.step_seconds)
+    return HealthPoint(sampled_at=sampled_at, calls=0, source=point.source, latency=[0] * len(point.latency or ()))
+
+
+def _compute_values(point: HealthPoint | None, previous: HealthPoint | None, allowed_share: Decimal | None) -> Values:
+    values: Values = dict.fromkeys(MEASURES)
+    if point is None:
+        return values
+    if vars(point)["is_first"]:
+        previous = _build_zero_before(point)
+    if previous and (calls := _subtract([previous, point])):
+        values |= calls.traffic
+    return values | {
+        "budget_percent": point.compute_budget_left(allowed_share),
+        "open_breakers": point.open_breakers,
+        "consumer_lag": point.consumer_lag,
+        "dead_letters": point.dead_letters,
+    }
+
+
+def _subtract(points: list[HealthPoint]) -> Calls | None:
+    """The totals of SDKs and of telemetry don't continue each other, so only those of the last source count."""
+    last = points[-1]
+    first, *later = [point for point in points if bool(point.source) == bool(last.source)]
+    if not later or first.calls is None or last.calls is None or last.calls < first.calls:
+        return None
+    failed = None
+    if not any(point.is_uncertain for point in later):
+        failed = (last.failed or 0) - (first.failed or 0)
+    # After the buckets comes the sum of the durations.
+    totals = zip((last.latency or [])[: len(LATENCY_BUCKETS_MS) + 1], first.latency or [], strict=False)
+    buckets = [max(total - earlier_total, 0) for total, earlier_total in totals]
+    seconds = (last.sampled_at - first.sampled_at).total_seconds()
+    return Calls(last.source or SDK, seconds, last.calls - first.calls, failed, buckets)
+
+
+def estimate_percentile(buckets: list[int], percent: int) -> int | None:
+    """Estimate a percentile as Prometheus does: calls are spread evenly within their bucket."""
+    total = sum(buckets)
+    if not total:
+        return None
+    rank = total * percent / 100
+    limits = (0, *LATENCY_BUCKETS_MS)
+    bucket = next(index for index, count in enumerate(accumulate(buckets)) if count >= rank)
+    if bucket == len(LATENCY_BUCKETS_MS):
+        return LATENCY_BUCKETS_MS[-1]
+    faster_calls = sum(buckets[:bucket])
+    return round(limits[bucket] + (limits[bucket + 1] - limits[bucket]) * (rank - faster_calls) / buckets[bucket])
