@@ -78,6 +78,8 @@ class Reading:
     breakers: int = 0
     rejected: int = 0
     """The failed calls that the caller's own breaker or limits didn't send."""
+    is_partial: bool = False
+    """Whether it is from a few SDKs in trouble, while telemetry counts most of the calls."""
 
     @property
     def starts_at(self) -> datetime:
@@ -214,6 +216,20 @@ class Reading:
         if self.cause in sentences:
             return sentences[self.cause]
         return f"The caller's {'breaker rejects' if self.open_breakers else 'breaker or limits reject'} the calls."
+
+
+def choose_source(reported: Reading, observed: Reading | None, retries: int) -> Reading:
+    """Choose between SDKs and telemetry, for the current reading and the history. Telemetry counts retries as calls."""
+    if observed is None:
+        return reported
+    if observed.failed and reported.cause == "error" and observed.cause in ("error", "unanswered"):
+        # SDKs don't report how a call failed.
+        reported = replace(reported, cause=observed.cause, status=observed.status)
+    if 2 * (reported.calls + retries) >= observed.calls:
+        return reported
+    if reported.rank[:2] > observed.rank[:2]:
+        return replace(reported, is_partial=True)
+    return observed
 
 
 def add_up(readings: Sequence[Reading]) -> Reading:

@@ -11,7 +11,7 @@ from django.db.models import Q, Value
 from django.utils import timezone
 
 from registry.telemetry import reported
-from registry.telemetry.current import SDK, WINDOW_S, Doubt, Reading, add_up
+from registry.telemetry.current import SDK, WINDOW_S, Doubt, Reading, add_up, choose_source
 
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment
@@ -126,14 +126,7 @@ def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
         minutes_by_place[environment_id, contract].append(reported.Minute(*counts))
     for place, minutes in minutes_by_place.items():
         reading = reported.read_minutes(minutes, starts_s, reported_s.get(place[0], minutes[0].starts_s + 60))
-        attempts = reading.calls + sum(minute.retries for minute in minutes)
-        observed = readings.get(place)
-        if observed and observed.failed and reading.cause == "error" and observed.cause in ("error", "unanswered"):
-            # SDKs don't report how a call failed.
-            reading.cause, reading.status = observed.cause, observed.status
-        # While few instances have an SDK, telemetry knows more.
-        if observed is None or 2 * attempts >= observed.calls or reading.rank[:2] > observed.rank[:2]:
-            readings[place] = reading
+        readings[place] = choose_source(reading, readings.get(place), sum(minute.retries for minute in minutes))
     for environment_id, contract, at_s, count, open_count, opened_at, ends_calls_early in selected["reports"]:
         if contract and count:
             place = environment_id, contract

@@ -1,14 +1,18 @@
 """Writes the history of all integrations from the reports of SDKs and the counts of brokers."""
 
+import json
 from datetime import datetime, timedelta
 
 from django.db import connection
+from django.db.models import Exists, OuterRef, Subquery
 from django.utils import timezone
 
-from registry.models import HealthPoint
+from registry.models import Environment, HealthPoint, InstanceReport, Integration, Measurement, TelemetryServer
 from registry.models.live.instances import SILENT_AFTER
+from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP
 from registry.services.monitoring.waiting_letters import WAITING
+from registry.telemetry.current import MIN_EVIDENCE, SDK
 
 HOURLY_RETENTION = timedelta(days=2)
 """Of older snapshots, only the first of each day is kept."""
@@ -59,10 +63,15 @@ _SAMPLE = f"""
     )
     SELECT integration_id, environment_id, step, date_bin(step * interval '1 second', %(now)s, 'epoch'), %(now)s,
         calls, failed, latency, month_calls, month_failed, open_breakers, consumer_lag, dead_letters
-    FROM reporting LEFT JOIN traffic USING (integration_id, environment_id)
-    LEFT JOIN latencies USING (integration_id, environment_id)
+    FROM reporting
     FULL JOIN lags USING (integration_id, environment_id) FULL JOIN letters USING (integration_id, environment_id)
     CROSS JOIN unnest(%(steps)s::integer[]) step
+    LEFT JOIN (
+        SELECT * FROM traffic LEFT JOIN latencies USING (integration_id, environment_id)
+        CROSS JOIN unnest(%(steps)s::integer[]) step
+        WHERE jsonb_build_array(integration_id, environment_id, step)
+            NOT IN (SELECT jsonb_array_elements(%(observed)s::jsonb))
+    ) chosen USING (integration_id, environment_id, step)
     ORDER BY 1, 2, 3
     ON CONFLICT (integration_id, environment_id, step_seconds, starts_at) DO UPDATE SET
         {_UPDATE_TRAFFIC},
@@ -88,10 +97,40 @@ def sample(*, at: datetime | None = None) -> None:
     """Store the current values of everything that reports, in one statement, and delete old points."""
     now = at or timezone.now()
     times = {"now": now, "reported_since": now - SILENT_AFTER, "month_ago": now - BUDGET_WINDOW}
+    observed = []
+    for server in TelemetryServer.objects.select_related("environment"):
+        for integration_id, steps in find_observed_steps(server.environment, now).items():
+            observed += [(integration_id, server.environment_id, step) for step in steps]
     with connection.cursor() as cursor:
-        cursor.execute(_SAMPLE, {**times, "steps": list(RETENTION_BY_STEP)})
+        cursor.execute(_SAMPLE, {**times, "steps": list(RETENTION_BY_STEP), "observed": json.dumps(observed)})
     for step_seconds, retention in RETENTION_BY_STEP.items():
         HealthPoint.objects.filter(step_seconds=step_seconds, starts_at__lt=now - retention).delete()
+
+
+def find_observed_steps(environment: Environment, now: datetime) -> dict[int, list[int]]:
+    """For the integrations that both sources count, return the steps of the history that telemetry writes."""
+    own = {"integration": OuterRef("pk"), "environment": environment}
+    counted = HealthPoint.objects.filter(**own, step_seconds=60, calls__isnull=False).order_by("-starts_at")
+    integrations = Integration.objects.filter(
+        Exists(Measurement.objects.filter(**own).exclude(counted_parts={})),
+        Exists(InstanceReport.objects.filter(**own).counting_calls(now)),
+    )
+    health = select_health(environment.slug)["health"]
+    rows = integrations.values_list("pk", health, Subquery(counted.values("source")[:1]))
+    return {key: _follow_reading(Health.parse(selected), last_source) for key, selected, last_source in rows}
+
+
+def _follow_reading(health: Health, last_source: str | None) -> list[int]:
+    """The history has one source for all contracts: that of the failing one, or else of the busiest."""
+    reading = max(health.readings, key=lambda own: (own.is_broken, own.is_failing, own.calls), default=None)
+    if reading is None or reading.calls < MIN_EVIDENCE:
+        is_observed = bool(last_source)
+    elif reading.is_partial:
+        # The longer steps carry the error budget, which has to go on counting the calls of all instances.
+        return [step for step in RETENTION_BY_STEP if step > 60]
+    else:
+        is_observed = reading.source != SDK
+    return list(RETENTION_BY_STEP) if is_observed else []
 
 
 def take_snapshot(*, at: datetime | None = None) -> None:

@@ -1,4 +1,4 @@
-"""Continues the health history of integrations that no SDK reports about, with the calls that telemetry has."""
+"""Continues the health history with the calls that telemetry has, where it is the chosen source."""
 
 import json
 from collections import defaultdict
@@ -8,12 +8,12 @@ from datetime import datetime
 from typing import Any
 
 from django.db import connection
-from django.db.models import Exists, OuterRef
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.formats.monitoring.telemetry import LABELS
-from registry.models import InstanceReport, Measurement
+from registry.models import Environment, Measurement
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP
+from registry.services.monitoring.sampling import find_observed_steps
 from registry.telemetry.readings import PairReading
 from registry.telemetry.summary import MAX_UNKNOWN_SHARE, Summary
 
@@ -28,7 +28,8 @@ _CONTINUE = """
         greatest(total.failed - coalesce(before.failed, last.failed - last.month_failed, 0), 0),
         growth.is_uncertain
     FROM jsonb_to_recordset(%(growths)s::jsonb)
-        AS growth (integration_id bigint, source text, calls bigint, failed bigint, latency bigint[], is_uncertain bool)
+        AS growth (integration_id bigint, source text, calls bigint, failed bigint, latency bigint[],
+            is_uncertain bool, steps integer[])
     LEFT JOIN LATERAL (
         SELECT * FROM registry_healthpoint WHERE integration_id = growth.integration_id
         AND environment_id = %(environment)s AND step_seconds = %(longest)s AND source <> ''
@@ -47,7 +48,7 @@ _CONTINUE = """
                 ORDER BY position
             ) AS latency
     ) total
-    CROSS JOIN unnest(%(steps)s::integer[]) step
+    CROSS JOIN unnest(growth.steps) step
     ORDER BY 1, 2, 3
     ON CONFLICT (integration_id, environment_id, step_seconds, starts_at) DO UPDATE SET
         sampled_at = excluded.sampled_at, source = excluded.source, calls = excluded.calls, failed = excluded.failed,
@@ -60,17 +61,16 @@ _NO_COUNTS = (0,) * (len(LATENCY_BUCKETS_MS) + 3)
 class Growth:
     """The calls that one reading adds to the integrations of an environment."""
 
-    def __init__(self, environment_id: int, now: datetime) -> None:
-        self.environment_id = environment_id
+    def __init__(self, environment: Environment, now: datetime) -> None:
+        self.environment_id = environment.pk
         self.now = now
         self.counts: dict[int, tuple[int, ...]] = {}
         self.sources: dict[int, set[str]] = defaultdict(set)
         self.uncertain_ids: set[int] = set()
         self.integrations: dict[tuple[str, str, str], int] = {}
-        reports = InstanceReport.objects.filter(integration=OuterRef("integration"), environment=environment_id)
-        measurements = Measurement.objects.filter(environment=environment_id, integration__isnull=False)
-        without_sdk = measurements.exclude(Exists(reports.counting_calls(now)))
-        for integration_id, parts in without_sdk.values_list("integration", "counted_parts"):
+        self.steps = find_observed_steps(environment, now)
+        measurements = Measurement.objects.filter(environment=environment, integration__isnull=False)
+        for integration_id, parts in measurements.values_list("integration", "counted_parts"):
             for source, selectors in parts.items():
                 self.integrations |= {(source, client, server): integration_id for _, client, _, server in selectors}
 
@@ -100,12 +100,12 @@ class Growth:
                 "failed": failed,
                 "latency": latency,
                 "is_uncertain": key in self.uncertain_ids,
+                "steps": self.steps.get(key, list(RETENTION_BY_STEP)),
             }
             for key, (calls, failed, *latency) in self.counts.items()
         ]
         params: dict[str, Any] = {"environment": self.environment_id, "now": self.now}
-        params["month_ago"] = self.now - BUDGET_WINDOW
-        params |= {"steps": list(RETENTION_BY_STEP), "longest": max(RETENTION_BY_STEP)}
+        params |= {"month_ago": self.now - BUDGET_WINDOW, "longest": max(RETENTION_BY_STEP)}
         with connection.cursor() as cursor:
             cursor.execute(_CONTINUE, params | {"growths": json.dumps(growths)})
 

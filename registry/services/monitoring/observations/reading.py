@@ -125,7 +125,7 @@ def _has_series(client: Client, source: Source) -> bool:
 def _store(server: TelemetryServer, reading: Reading) -> None:
     now = reading.at
     _prune(server, now)
-    chart_growth = charts.Growth(server.environment_id, now)
+    chart_growth = charts.Growth(server.environment, now)
     store_summaries(server, reading, chart_growth)
     chart_growth.store()
     instances.store_calls(reading.instance_calls, server.environment_id, reading.seconds, now)
