@@ -156,3 +156,19 @@ def test_the_python_sdk_has_no_import_circle():
 
     assert "integration_registry.integration" in graph["integration_registry.registry"]
     assert order.index("integration_registry.integration") < order.index("integration_registry.registry")
+
+
+def test_only_monitoring_names_the_tables_of_calls():
+    models = "ProcessTotal|Traffic(Minute|Total|Snapshot)|Observed(Pair|Day|Reading)|Measurement|HealthPoint"
+    table = re.compile(rf"\b({models}|registry_({models.lower()})|traffic_totals)\b")
+    outsiders = set()
+    for folder in ("registry", "console", "api", "server"):
+        for path in (PROJECT / folder).rglob("*.py"):
+            module = path.relative_to(PROJECT)
+            if {"monitoring", "migrations"}.isdisjoint(module.parts) and table.search(path.read_text()):
+                outsiders.add(module.as_posix())
+
+    lists_of_all_tables = {"models/__init__", "access/scoping/tables", "services/dependents"}
+    # The front stores reports without Django's models, and the demo makes up a past.
+    writers = {"delivery/report_store", "delivery/totals", "demo/traffic"}
+    assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}

@@ -8,10 +8,11 @@ from django.db.models import Exists, OuterRef, Value
 from django.utils import timezone
 
 from console.integration import status
-from registry.models import IndexedParty, InstanceReport, Integration, Measurement, Release
+from registry.models import IndexedParty, InstanceReport, Integration, Release
 from registry.models.authoring.integrations import select_overview_value, select_party_systems
 from registry.models.live_periods import is_live
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
+from registry.services.monitoring import measurements
 
 MAX_LISTED = 100
 MAX_PARTIES = 1_000
@@ -55,7 +56,7 @@ def list_still_called(system_slug: str) -> list[Integration]:
     since = timezone.now() - RECENT_USE_WINDOW
     own = {"integration": OuterRef("pk")}
     callers = InstanceReport.objects.filter(**own, reported_at__gte=since).values("instance__system__slug")
-    measured = Measurement.objects.filter(**own, called_at__gte=since).values("consumer")
+    measured = measurements.select_called_since(OuterRef("pk"), since).values("consumer")
     newer = Release.objects.filter(
         integration=OuterRef("integration"), environment=OuterRef("environment"), number__gt=OuterRef("number")
     )

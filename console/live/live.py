@@ -1,6 +1,7 @@
 """The live settings of one integration: the values in an environment, how to change them, and what instances report."""
 
 import json
+from collections import Counter
 from typing import Any
 
 from django.http import HttpResponse
@@ -15,6 +16,7 @@ from console.live.release_comparison import build_served_record
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.document import compile_settings, extract_served_part
+from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, roll_backs, safeguard
@@ -99,12 +101,16 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     for name, contract in selected.release.settings["contracts"].items() if selected.release else ():
         if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
             breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
-    traffic = {row.contract: row for row in board.load_traffic(integration, environment)}
     minutes_by_contract = minutes.load(integration.pk, environment.pk)
     contracts = []
-    for name in sorted({*breakers, *traffic}):
-        action_result = effects.describe_result(selected.release, minutes_by_contract.get(name, []))
-        contracts.append((name, breakers.get(name, []), traffic.get(name), action_result))
+    for name in sorted({*breakers, *minutes_by_contract}):
+        last_hour = minutes.keep_last_hour(minutes_by_contract.get(name, []))
+        sums: Counter[str] = Counter()
+        for minute in last_hour:
+            sums.update({counter: getattr(minute, counter) for counter in COUNTERS})
+        if sums or name in breakers:
+            action_result = effects.describe_result(selected.release, last_hour)
+            contracts.append((name, breakers.get(name, []), list(sums.items()), action_result))
     return {
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
         "caller_timeouts": caller_timeouts,

@@ -45,7 +45,7 @@ from registry.models import (
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances
-from registry.services.monitoring import history, sampling
+from registry.services.monitoring import history, minutes, sampling
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.slow
@@ -239,9 +239,8 @@ def test_demo_board_has_every_instance_state_and_pending_work(db: None) -> None:
     production = Release.objects.filter(integration=payments).in_force().get(environment__slug="production")
     states = board.count_uptake([production])[payments.pk, production.environment_id].counts
     assert states == {"on": 1, "behind": 1, "refused": 1, "silent": 1, "unknown": 1}
-    [traffic] = board.load_traffic(payments, production.environment)
-    assert traffic.contract == "payments-api"
-    assert sum(bool(minute["calls"]) for minute in traffic.minutes) >= 58
+    last_hour = minutes.keep_last_hour(minutes.load(payments.pk, production.environment_id)["payments-api"])
+    assert sum(bool(minute.calls) for minute in last_hour) >= 58
     assert Override.objects.running().get().integration.slug == "orders-to-stock"
     assert Override.objects.to_review().get().integration.slug == "vans-to-app"
     assert ScheduledRelease.objects.waiting().get().environment.slug == "belgium"

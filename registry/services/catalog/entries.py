@@ -22,7 +22,6 @@ from registry.models import (
     Handover,
     HouseRule,
     IndexedParty,
-    Measurement,
     Membership,
     Organisation,
     Person,
@@ -33,6 +32,7 @@ from registry.models import (
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values
+from registry.services.monitoring import measurements
 from registry.services.notifications import notices
 from registry.services.validation import Validator
 from registry.support.errors import NotAllowed
@@ -300,10 +300,8 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     for event in record.events:
         systems.update(event.consumed_by)
     teams = {party.team for party in record.parties if party.team}
-    measurements = Measurement.objects.filter(
-        integration=integration_id, consumer=OuterRef("slug"), environment__is_production=True, settled_per_minute__gt=0
-    ).order_by("settled_per_minute")
-    loads = ArraySubquery(measurements.values(load=JSONArray("contract", "provider", "settled_per_minute")))
+    settled = measurements.select_settled(integration_id).filter(consumer=OuterRef("slug"))
+    loads = ArraySubquery(settled.values(load=JSONArray("contract", "provider", "settled_per_minute")))
     rows = list(
         System.objects.filter(slug__in=systems).values_list("slug", "team__slug", "is_external", loads, "custom_fields")
     )

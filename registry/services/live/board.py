@@ -6,7 +6,7 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any
 
 from django.db import connection
@@ -14,7 +14,6 @@ from django.db.models import Case, Count, Prefetch, Q, Value, When, prefetch_rel
 from django.utils import timezone
 
 from registry.delivery import features, uptake
-from registry.delivery.reports import COUNTERS
 from registry.delivery.uptake import LastReport, ServedRelease, State
 from registry.models import (
     Environment,
@@ -24,11 +23,9 @@ from registry.models import (
     Release,
     Rollout,
     ScheduledRelease,
-    TrafficMinute,
 )
 from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
 
-MINUTES = 60
 IntegrationEnvironmentKey = tuple[int, int]
 """The primary keys of an integration and an environment."""
 
@@ -115,19 +112,6 @@ class Breaker:
     """The shortest timeout of a service that ends its attempts too early for the breaker to count them."""
     opened_at: str = ""
     """Like `since`, but a failed trial doesn't start it anew."""
-
-
-@dataclass(frozen=True, slots=True)
-class Traffic:
-    """The calls of one contract per minute, the oldest first."""
-
-    contract: str
-    minutes: tuple[dict[str, int], ...]
-
-    @property
-    def sums(self) -> list[tuple[int, str]]:
-        """The sums of all counters, each with its name."""
-        return [(sum(minute[key] for minute in self.minutes), key.capitalize()) for key in COUNTERS]
 
 
 def to_served(release: Release | None) -> ServedRelease | None:
@@ -288,18 +272,3 @@ def find_caller_timeouts(breakers: Mapping[str, list[Breaker]]) -> list[tuple[st
         if timeouts_ms:
             caller_timeouts.append((contract, min(timeouts_ms)))
     return caller_timeouts
-
-
-def load_traffic(integration: Integration, environment: Environment) -> list[Traffic]:
-    """Return the last hour of each contract, including the current minute."""
-    last = timezone.now().replace(second=0, microsecond=0)
-    begin = last - timedelta(minutes=MINUTES - 1)
-    rows = TrafficMinute.objects.filter(integration=integration, environment=environment, minute__gte=begin)
-    by_contract: dict[str, dict[datetime, dict[str, int]]] = {}
-    for contract, minute, *counts in rows.order_by("contract").values_list("contract", "minute", *COUNTERS):
-        by_contract.setdefault(contract, {})[minute] = dict(zip(COUNTERS, counts, strict=True))
-    zeros = dict.fromkeys(COUNTERS, 0)
-    return [
-        Traffic(contract, tuple(by_minute.get(begin + timedelta(minutes=step), zeros) for step in range(MINUTES)))
-        for contract, by_minute in by_contract.items()
-    ]

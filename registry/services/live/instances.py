@@ -26,13 +26,12 @@ from registry.models import (
     IndexedParty,
     Instance,
     Integration,
-    ProcessTotal,
     Release,
     SharedLimit,
     System,
-    TrafficMinute,
 )
 from registry.models.live.instances import LEDGER_RETENTION, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
+from registry.services.monitoring import minutes
 from registry.services.validation import Validator
 
 __all__ = ["Breaker", "BreakerState", "Counters", "IntegrationReport", "Refusal", "prune", "report"]
@@ -79,9 +78,8 @@ def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     Return the number of instances.
     """
     now = at or timezone.now()
-    TrafficMinute.objects.filter(minute__lt=now - TRAFFIC_RETENTION).delete()
+    minutes.prune(now - TRAFFIC_RETENTION, silent_since=now - SILENT_RETENTION)
     SharedLimit.objects.filter(updated_at__lt=now - LEDGER_RETENTION).delete()
-    ProcessTotal.objects.filter(reported_at__lt=now - SILENT_RETENTION).delete()
     expired = Instance.objects.filter(seen_at__lt=now - SILENT_RETENTION).order_by("seen_at")
     deleted_count = 0
     while expired_ids := list(expired.values_list("pk", flat=True)[:limit]):

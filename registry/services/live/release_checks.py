@@ -18,7 +18,6 @@ from registry.models import (
     IndexedParty,
     InstanceReport,
     Integration,
-    Measurement,
     Observation,
     Override,
     Review,
@@ -30,6 +29,7 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, pact_status, releases
+from registry.services.monitoring import measurements
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 
@@ -201,7 +201,7 @@ def _describe_reading(reading: Reading, environment: Environment) -> str:
 
 
 def _check_observed_use(integration: Integration) -> list[Check]:
-    recent = Measurement.objects.filter(integration=integration, called_at__gte=timezone.now() - HOUR)
+    recent = measurements.select_called_since(integration.pk, timezone.now() - HOUR)
     measurement = recent.select_related("environment").first()
     if measurement is None:
         detours = Observation.objects.unaccepted().filter(integration=integration, kind=DETOUR)

@@ -18,7 +18,6 @@ from registry.models import (
     Environment,
     IndexedParty,
     InstanceReport,
-    Measurement,
     Person,
     Release,
     Revision,
@@ -30,6 +29,7 @@ from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
+from registry.services.monitoring import measurements
 from registry.services.notifications import notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.services.withholding import guards
@@ -204,8 +204,8 @@ def _choose_instances(before: Release, percent: int, now: datetime) -> tuple[lis
     if not callers:
         observed = current.filter(observed_at__gte=now - OBSERVED_WITHIN)
         callers = dict(observed.values_list("instance__name", "instance__follows_rollouts"))
-        measurements = Measurement.objects.filter(integration=before.integration_id, environment=before.environment_id)
-        source = ", ".join(sorted({LABELS[name] for name in measurements.values_list("source", flat=True)}))
+        source_names = measurements.list_source_names(before.integration_id, before.environment_id)
+        source = ", ".join(sorted({LABELS[name] for name in source_names}))
     candidates = [name for name, follows_rollouts in callers.items() if follows_rollouts]
     count = min(compute_share(len(callers), percent), len(candidates))
     if not count:

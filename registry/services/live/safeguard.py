@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from datetime import timedelta
+from itertools import chain
 
 from django.db import transaction
 from django.db.models import Q
@@ -10,10 +11,11 @@ from django.utils import timezone
 from registry.formats.monitoring import Subject
 from registry.formats.monitoring.routes import build_plan
 from registry.formats.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
-from registry.models import Alert, Release, TrafficMinute
+from registry.models import Alert, Release
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.services import locks
 from registry.services.live import releases
+from registry.services.monitoring import minutes
 from registry.support.errors import DomainError
 
 SUSPICION_WINDOW = timedelta(minutes=30)
@@ -89,11 +91,8 @@ def _find_delays(release: Release) -> dict[str, timedelta]:
 def _had_failures_before(release: Release) -> bool:
     """Return whether at least half the calls of a contract failed in the last whole minute before the release."""
     last_minute = release.released_at.replace(second=0, microsecond=0) - timedelta(minutes=1)
-    traffic = TrafficMinute.objects.filter(
-        integration=release.integration_id, environment=release.environment_id, minute=last_minute
-    )
-    for calls, failures, rejected in traffic.values_list("calls", "failures", "rejected"):
-        if failures + rejected >= max(MIN_FAILED_CALLS, calls - failures):
+    for minute in chain.from_iterable(minutes.load(release.integration_id, release.environment_id).values()):
+        if minute.starts_s == last_minute.timestamp() and minute.failed >= max(MIN_FAILED_CALLS, minute.attempted / 2):
             return True
     return False
 

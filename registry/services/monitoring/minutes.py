@@ -2,8 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Iterable
+from datetime import datetime
 
-from registry.models import TrafficMinute
+from django.utils import timezone
+
+from registry.models import ProcessTotal, TrafficMinute
 from registry.telemetry.reported import Minute
 
 MinutesByContract = dict[str, list[Minute]]
@@ -24,3 +27,13 @@ def load_many(
 
 def load(integration_id: int, environment_id: int) -> MinutesByContract:
     return load_many([integration_id], [environment_id])[integration_id, environment_id]
+
+
+def keep_last_hour(minutes: Iterable[Minute]) -> list[Minute]:
+    start_s = timezone.now().timestamp() - 3_600
+    return [minute for minute in minutes if minute.starts_s > start_s]
+
+
+def prune(before: datetime, *, silent_since: datetime) -> None:
+    TrafficMinute.objects.filter(minute__lt=before).delete()
+    ProcessTotal.objects.filter(reported_at__lt=silent_since).delete()
