@@ -1,9 +1,6 @@
 """The lower part of an integration's overview: current values, checks, alerts, and the files for monitoring tools."""
 
-from dataclasses import replace
 from typing import Any
-
-from django.utils import timezone
 
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -15,21 +12,20 @@ from registry.formats.monitoring.observed_rules import describe_sources
 from registry.formats.monitoring.routes import build_plan
 from registry.models import Environment, Integration
 from registry.services.live import pact_status
-from registry.services.monitoring import badges, current, designs, history, prometheus, synthetic_checks, timeline
+from registry.services.monitoring import badges, designs, history, prometheus, synthetic_checks, timeline
 from registry.services.promql import ServerError
-from registry.telemetry.current import SDK
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
-COLUMNS = (
-    ("Calls in the last hour", ""),
-    ("Of these, failed", ""),
-    ("Latency p50", "ms"),
-    ("Latency p99", "ms"),
-    ("Error budget left", "%"),
-    ("Open breakers", ""),
-    ("Consumer lag", ""),
-    ("Dead letters", ""),
-)
+COLUMNS = {
+    "count": ("Calls in the last hour", ""),
+    "failed": ("Of these, failed", ""),
+    "p50_ms": ("Latency p50", "ms"),
+    "p99_ms": ("Latency p99", "ms"),
+    "budget_percent": ("Error budget left", "%"),
+    "open_breakers": ("Open breakers", ""),
+    "consumer_lag": ("Consumer lag", ""),
+    "dead_letters": ("Dead letters", ""),
+}
 
 
 def build_context(request: PageRequest, integration: Integration) -> dict[str, Any]:
@@ -39,7 +35,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     if design is None or integration.in_force is None:
         return {}
     alert_plan = build_plan(design)
-    values_by_environment = _load_current_values(integration, design)
+    values_by_environment = history.load_last_hour(integration, compute_budget(design))
     environments = list(values_by_environment)
     targets = synthetic_checks.list_targets(integration, integration.in_force.record)
     return {
@@ -67,41 +63,18 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     }
 
 
-def _load_current_values(integration: Integration, design: Subject) -> dict[Environment, list[float | None]]:
-    """Return the values of COLUMNS."""
-    now = timezone.now()
-    budgets = history.load_budgets(integration, compute_budget(design))
-    last_hour = history.load_calls(integration.pk, now - current.WINDOW, now)
-    values_by_environment: dict[Environment, list[float | None]] = {}
-    for health in current.load_by_environment(integration):
-        calls = last_hour.get(health.environment.pk)
-        if calls and calls.source != SDK:
-            health = replace(health, calls=calls.count, failed=calls.failed)
-        values_by_environment[health.environment] = [
-            health.calls,
-            health.failed,
-            calls.traffic["p50_ms"] if calls else None,
-            calls.traffic["p99_ms"] if calls else None,
-            budgets.get(health.environment.pk),
-            health.open_breakers,
-            health.consumer_lag,
-            health.dead_letters,
-        ]
-    return values_by_environment
-
-
-def _build_table(values_by_environment: dict[Environment, list[float | None]]) -> dict[str, Any]:
+def _build_table(values_by_environment: dict[Environment, history.Values]) -> dict[str, Any]:
     """Leave out the environments and columns without any value."""
     measured = {
         environment: values
         for environment, values in values_by_environment.items()
-        if any(value is not None for value in values)
+        if any(value is not None for value in values.values())
     }
-    used = [index for index in range(len(COLUMNS)) if any(values[index] is not None for values in measured.values())]
+    used = [name for name in COLUMNS if any(values.get(name) is not None for values in measured.values())]
     return {
-        "headings": [COLUMNS[index][0] for index in used],
+        "headings": [COLUMNS[name][0] for name in used],
         "lines": [
-            (environment, [(*COLUMNS[index], values[index]) for index in used])
+            (environment, [(*COLUMNS[name], values.get(name)) for name in used])
             for environment, values in measured.items()
         ],
         "silent_names": [environment.name for environment in values_by_environment if environment not in measured],

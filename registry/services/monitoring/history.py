@@ -4,13 +4,14 @@ from collections import defaultdict
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
-from itertools import accumulate
+from itertools import accumulate, chain, product
 
 from django.db.models import Count, Exists, F, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Environment, HealthPoint, Integration, Release
+from registry.models.monitoring.health import SAMPLED_WITHIN
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring import minutes
 from registry.telemetry.current import SDK
@@ -125,6 +126,31 @@ def load_budgets(integration: Integration, allowed_share: Decimal | None) -> dic
     points = HealthPoint.objects.filter(integration=integration, step_seconds=max(RETENTION_BY_STEP))
     latest = points.exclude(calls=None).order_by("environment_id", "-starts_at").distinct("environment_id")
     return {point.environment_id: point.compute_budget_left(allowed_share) for point in latest}
+
+
+def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> dict[Environment, Values]:
+    """Return the calls of the last hour and the latest other values, for all environments in their order."""
+    now = timezone.now()
+    environments = list(Environment.objects.all())
+    budgets = load_budgets(integration, allowed_share)
+    sampled = load_calls(integration.pk, now - timedelta(hours=1), now)
+    reported = minutes.load_many([integration.pk], [environment.pk for environment in environments])
+    recent_points = list(_select_points(integration.pk, 60).filter(starts_at__gte=now - SAMPLED_WITHIN))
+    values_by_environment = {}
+    for environment in environments:
+        values: Values = {"budget_percent": budgets.get(environment.pk)}
+        if calls := sampled.get(environment.pk):
+            values |= calls.traffic | {"count": calls.count, "failed": calls.failed}
+        last_hour = minutes.keep_last_hour(chain.from_iterable(reported[integration.pk, environment.pk].values()))
+        if last_hour and (calls is None or calls.source == SDK):
+            # Samples lack the first calls after a pause.
+            reading = read_minutes(last_hour)
+            values |= {"count": reading.calls, "failed": reading.failed}
+        for point, name in product(recent_points, ("open_breakers", "consumer_lag", "dead_letters")):
+            if point.environment_id == environment.pk and getattr(point, name) is not None:
+                values[name] = getattr(point, name)
+        values_by_environment[environment] = values
+    return values_by_environment
 
 
 def load(integration: Integration, environment: Environment, period: Period, allowed_share: Decimal | None) -> History:

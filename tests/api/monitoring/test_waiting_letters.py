@@ -8,8 +8,8 @@ from django.test import Client
 from django.utils import timezone
 
 from registry.dead_letters import ledger
-from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person, RedriveJob
-from registry.services.monitoring import current
+from registry.models import DeadLetter, DeadLetterSource, Environment, HealthPoint, Integration, Person, RedriveJob
+from registry.services.monitoring import history, sampling
 from tests import letters
 from tests.api.monitoring.test_metrics import scrape_metrics
 
@@ -27,8 +27,10 @@ def count_waiting(client: Client) -> float | None:
     """Return the metric, which must be the number on the monitoring page."""
     ledger.check()
     waiting = scrape_metrics(client).get(GAUGE)
-    rows = current.load_by_environment(Integration.objects.get())
-    assert [row.dead_letters for row in rows if row.environment.slug == "production"] == [waiting]
+    HealthPoint.objects.all().delete()  # A minute keeps its highest count.
+    sampling.sample()
+    rows = history.load_last_hour(Integration.objects.get(), None)
+    assert [row.get("dead_letters") for place, row in rows.items() if place.slug == "production"] == [waiting]
     return waiting
 
 

@@ -8,7 +8,6 @@ from django.utils import timezone
 
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
-from registry.services.monitoring import current
 from tests.console.browsing import browse, text
 from tests.landscape import Catalog
 
@@ -38,10 +37,6 @@ def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog,
             failures=15,
             rejected=10,
         )
-    rows_by_environment = {row.environment.slug: row for row in current.load_by_environment(approved)}
-    assert (rows_by_environment["staging"].calls, rows_by_environment["staging"].failed) == (100, 25)
-    assert isinstance(rows_by_environment["staging"].calls, int), "whole numbers are shown with separators"
-    assert (rows_by_environment["production"].calls, rows_by_environment["production"].failed) == (None, None)
     part = text(browse(ann).get(PAGE))
     assert "Environment Calls in the last hour Of these, failed Staging 100 25 The error budget" in part
     assert "Nothing is measured in Local, Production." in part

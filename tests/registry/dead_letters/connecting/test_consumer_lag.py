@@ -9,7 +9,7 @@ from redis import Redis
 
 from registry.dead_letters.connecting import connections
 from registry.models import ConsumerLag, Integration, Person
-from registry.services.monitoring import current
+from registry.services.monitoring import history, sampling
 from tests import background, letters
 from tests.landscape import Catalog
 
@@ -49,7 +49,8 @@ def test_groups_of_records_in_force_are_counted_and_published(
         slug="streams", environment=production, kind="redis-streams", url=settings.REDIS_URL, by=ada
     )
     assert measure_lags() == {"payment-workers": 3, "unknown": None}
-    lags = {status.environment.slug: status.consumer_lag for status in current.load_by_environment(approved)}
+    sampling.sample()
+    lags = {place.slug: row.get("consumer_lag") for place, row in history.load_last_hour(approved, None).items()}
     assert lags == {"local": None, "staging": None, "production": 3}
     labels = f'consumer_group="payment-workers",environment="production",integration="{approved.slug}",topic="{TOPIC}"'
     assert f"registry_consumer_lag{{{labels}}} 3.0" in client.get("/metrics").content.decode()
