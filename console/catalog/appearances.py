@@ -11,8 +11,8 @@ from console.integration import status
 from registry.models import IndexedParty, InstanceReport, Integration, Release
 from registry.models.authoring.integrations import select_overview_value, select_party_systems
 from registry.models.live_periods import is_live
+from registry.models.monitoring import measurements
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
-from registry.services.monitoring import measurements
 
 MAX_LISTED = 100
 MAX_PARTIES = 1_000

@@ -19,9 +19,10 @@ from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
 from registry.models import Alert, Integration, Override, Person, Release
+from registry.models.monitoring import minutes
 from registry.services.live import board, roll_backs, safeguard
 from registry.services.live.board import EnvironmentStatus
-from registry.services.monitoring import effects, minutes
+from registry.services.monitoring import effects
 
 MAX_INSTANCES = 50
 MAX_ALERTS = 10

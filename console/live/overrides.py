@@ -24,9 +24,9 @@ from registry.access import permissions
 from registry.delivery.overrides import apply_patch, merge_patches
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Release
+from registry.models.monitoring import minutes as reported_minutes
 from registry.services.live import overrides, releases
 from registry.services.monitoring import effects
-from registry.services.monitoring import minutes as reported_minutes
 from registry.support.errors import DomainError
 
 DURATION_CHOICES = (

@@ -29,10 +29,10 @@ from registry.models import (
     System,
     Team,
 )
+from registry.models.monitoring import measurements
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values
-from registry.services.monitoring import measurements
 from registry.services.notifications import notices
 from registry.services.validation import Validator
 from registry.support.errors import NotAllowed

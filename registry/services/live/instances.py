@@ -31,7 +31,7 @@ from registry.models import (
     System,
 )
 from registry.models.live.instances import LEDGER_RETENTION, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
-from registry.services.monitoring import minutes
+from registry.models.monitoring import minutes
 from registry.services.validation import Validator
 
 __all__ = ["Breaker", "BreakerState", "Counters", "IntegrationReport", "Refusal", "prune", "report"]

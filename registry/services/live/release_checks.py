@@ -25,11 +25,11 @@ from registry.models import (
     ScenarioResult,
     SyntheticCheck,
 )
+from registry.models.monitoring import measurements
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, pact_status, releases
-from registry.services.monitoring import measurements
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 

@@ -25,11 +25,11 @@ from registry.models import (
 )
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.live.releases import MAX_BODY_SIZE
+from registry.models.monitoring import measurements
 from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
-from registry.services.monitoring import measurements
 from registry.services.notifications import notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.services.withholding import guards

@@ -11,9 +11,9 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Environment, HealthPoint, Integration, Release
+from registry.models.monitoring import minutes
 from registry.models.monitoring.health import SAMPLED_WITHIN
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
-from registry.services.monitoring import minutes
 from registry.telemetry.current import SDK
 from registry.telemetry.reported import read_minutes
 from registry.telemetry.wording import format_period

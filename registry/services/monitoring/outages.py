@@ -24,9 +24,10 @@ from registry.models import (
     sql,
 )
 from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
+from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
-from registry.services.monitoring import effects, minutes
+from registry.services.monitoring import effects
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading
 

@@ -4,7 +4,7 @@ from datetime import datetime
 
 from django.db.models import OuterRef, QuerySet
 
-from registry.models import Measurement
+from .observations import Measurement
 
 
 def select_called_since(integration: int | OuterRef, since: datetime) -> QuerySet[Measurement]:

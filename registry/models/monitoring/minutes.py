@@ -6,8 +6,9 @@ from datetime import datetime
 
 from django.utils import timezone
 
-from registry.models import ProcessTotal, TrafficMinute
 from registry.telemetry.reported import Minute
+
+from .traffic import ProcessTotal, TrafficMinute
 
 MinutesByContract = dict[str, list[Minute]]
 """The newest minute comes first."""
