@@ -251,7 +251,7 @@ class ResolvedReports(APIView):
 
     @describe_letters(shapes.ResolvedTaken, *PROBLEMS, request=shapes.Resolved, operation_id="report_resolved")
     def post(self, request: Request) -> Response:
-        """Report redriven messages as processed. Without a report, the broker has to show that they were.
+        """Report redriven messages as processed. Without a report, they only count as taken.
 
         Needs a service token of a system that is named in the approved design. Only messages of the token's environment
         count.

@@ -264,12 +264,16 @@ class RedriveProgress(Shape):
     resolved: int
     """Reported as processed by the consumer."""
     presumed_resolved: int
-    """Acknowledged by the consumer and not failed again in time, or marked as done by a person. In compatibility
+    """Taken by a consumer and not come back in time, or marked as processed by a person. In compatibility
     with 0.4.0, this includes `result_unknown`."""
+    processed: int
+    """Reported as processed by the consumer or a person. They also count in `resolved` or `presumed_resolved`."""
+    stayed_away: int
+    """The part of `presumed_resolved` that nobody reported as processed."""
     acknowledged: int
-    """Acknowledged by the consumer. They may still fail again."""
+    """Taken by a consumer. They may still fail again."""
     unacknowledged: int
-    """Sent, and not acknowledged yet."""
+    """Sent, and not known to be taken yet."""
     result_unknown: int
     """Sent, but nothing shows that they were processed. These messages have the state `uncertain`."""
     reopened: int

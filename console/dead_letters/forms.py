@@ -84,7 +84,7 @@ class BrokerForm(forms.Form):
     management_url = _build_code_field(
         "Management API",
         "For RabbitMQ, such as https://rabbit.example.com:15671. It lists queues, and shows whether redriven"
-        " messages were processed. It gets the same password.",
+        " messages were taken. It gets the same password.",
         max_length=500,
     )
     schema_registry_url = _build_code_field(
@@ -158,7 +158,7 @@ class SourceSettingsForm(forms.Form):
     returns_within_seconds = forms.IntegerField(
         initial=600,
         label="Back within",
-        help_text="A redriven message is done if it doesn't fail again within this time after its acknowledgement.",
+        help_text="A redriven message is done if it doesn't fail again within this time after it was taken.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
     partitioner = forms.ChoiceField(

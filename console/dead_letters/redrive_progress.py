@@ -1,15 +1,27 @@
 """The progress of a redrive as shown on its page: its waves, and the segments of its progress bar."""
 
 from dataclasses import dataclass
+from typing import Any
 
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from registry.dead_letters.redrives.jobs import WAVES, Progress
+from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
-from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.models import RedriveJob
 
 WIDTH, HEIGHT = 1_000, 10
+RESULT_STYLES = {
+    Result.PROCESSED: ("done", "done"),
+    Result.STAYED_AWAY: ("skipped", "outline"),
+    Result.TAKEN: ("sending", "half"),
+    Result.CAME_BACK: ("refused", "down"),
+    Result.NOT_KNOWN: ("uncertain", "warning"),
+    Result.REOPENED: ("skipped", "past"),
+    Result.SENT: ("sending", "half"),
+}
+"""The badge and the icon of each result. Only what was processed looks like a success."""
 WAVE_NAMES = ("One message", "Ten more", "The rest")
 
 
@@ -36,13 +48,11 @@ class Wave:
 
 def build_segments(progress: Progress) -> tuple[Segment, ...]:
     """Return the number of messages in each state, in the order of processing, with skipped ones last."""
+    sent_segments = []
+    for name, (_, icon) in RESULT_STYLES.items():
+        sent_segments.append(Segment(name.value, name.label, getattr(progress, name), icon))
     return (
-        Segment("processed", "Processed", progress.processed, "done"),
-        Segment("acknowledged", "Acknowledged", progress.acknowledged, "outline"),
-        Segment("came_back", "Failed again", progress.came_back, "down"),
-        Segment("result_unknown", "Sent, result unknown", progress.result_unknown, "warning"),
-        Segment("reopened", "Reopened", progress.reopened, "past"),
-        Segment("unacknowledged", "Sent", progress.unacknowledged, "half"),
+        *sent_segments,
         Segment("sending", "Sending", progress.sending, "half"),
         Segment("uncertain", "Uncertain", progress.uncertain, "warning"),
         Segment("refused", "Refused", progress.refused, "error"),
@@ -52,33 +62,27 @@ def build_segments(progress: Progress) -> tuple[Segment, ...]:
     )
 
 
-def build_headline(progress: Progress) -> str:
-    """Name the furthest step that any message has reached."""
+def build_headline(job: RedriveJob, progress: Progress) -> str:
+    """Name the result that most messages have."""
     steps = (
-        (progress.processed, "processed"),
-        (progress.acknowledged, "acknowledged by the consumer"),
         (progress.came_back, "failed again"),
         (progress.result_unknown, "sent, result unknown"),
+        (progress.acknowledged, "taken, may still come back"),
+        (progress.stayed_away, f"taken, not come back within {describe_return_time(job)}"),
+        (progress.processed, "processed"),
     )
-    count, step = next(((count, step) for count, step in steps if count), (progress.sent, "sent"))
-    return f"{count:,} of {progress.total:,} {step}"
+    count, words = max(steps, key=lambda step: step[0])
+    if not count:
+        count, words = progress.sent, "sent"
+    return f"{count:,} of {progress.total:,} {words}"
 
 
-def describe_item(item: RedriveItem) -> tuple[str, str]:
-    """Return the style and the words of an item's badge."""
-    if item.came_back:
-        return "refused", "Failed again"
-    if item.state != RedriveItem.State.SENT:
+def describe_item(item: Any) -> tuple[str, str]:
+    """Return the style and the words of an item's badge. The item is annotated with its `result`."""
+    if not item.result:
         return item.state, item.get_state_display()
-    if item.is_reopened:
-        return "skipped", "Reopened"
-    if item.letter.is_result_unknown:
-        return "uncertain", "Sent, result unknown"
-    if item.letter.state in (DeadLetter.State.RESOLVED, DeadLetter.State.PRESUMED_RESOLVED):
-        return "done", "Marked as done" if item.letter.moved_by_id else "Processed"
-    if item.read_at and not item.is_read_assumed and not item.doubt:
-        return "done", "Acknowledged"
-    return "sending", "Sent"
+    style, _ = RESULT_STYLES[item.result]
+    return style, Result(item.result).label
 
 
 def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:

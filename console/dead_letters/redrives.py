@@ -17,7 +17,7 @@ from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters.redrives import jobs, waves
+from registry.dead_letters.redrives import jobs, results, waves
 from registry.models import (
     Person,
     RedriveItem,
@@ -34,7 +34,7 @@ OTHER_FILTERS = {
     EDITED: "Edited",
     "sent": "Sent",
     "resolved": "Reported as processed",
-    "presumed_resolved": "Counted as processed",
+    "presumed_resolved": "Done without the consumer's report",
 }
 
 
@@ -97,12 +97,10 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     labels = {segment.state: segment.label for segment in parts} | OTHER_FILTERS
     show = request.GET.get("show", "") if request.GET.get("show") in labels else ""
     items = RedriveItem.objects.filter(job=job).select_related("letter", "edit__by")
-    items = items.defer("letter__facts", "edit__body", "edit__headers")
+    items = items.defer("letter__facts", "edit__body", "edit__headers").annotate(result=results.build_expression())
     edited = items.filter(edit__isnull=False)
     if show == EDITED:
         items = edited
-    elif show == "processed":
-        items = items.filter(jobs.PROGRESS_FILTERS["resolved"] | jobs.PROGRESS_FILTERS["presumed_resolved"])
     elif show:
         items = items.filter(jobs.PROGRESS_FILTERS[show])
     is_over = job.state in jobs.ENDED
@@ -123,7 +121,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "source": job.source,
         "progress": progress,
         "parts": parts,
-        "headline": redrive_progress.build_headline(progress),
+        "headline": redrive_progress.build_headline(job, progress),
         "waves": redrive_progress.build_waves(job, progress),
         "is_over": is_over,
         "outlook": jobs.load_outlook(job) if progress.awaited or progress.result_unknown else None,

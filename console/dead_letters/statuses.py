@@ -10,7 +10,7 @@ from registry.models.dead_letters.letters import IS_UNDECIDED
 
 State = DeadLetter.State
 RESULT_UNKNOWN = "sent, result unknown"
-MARKED_DONE = "marked as done by hand"
+MARKED_DONE = "marked as processed by hand"
 LABELS: Mapping[str, str] = {
     "open": "Open",
     "retrying": "Redriving",
@@ -27,8 +27,8 @@ STATUSES: Mapping[str, tuple[str, str]] = {
     State.PUBLISHED: ("retrying", "sent"),
     State.PARKED: ("set_aside", ""),
     State.ARCHIVED: ("set_aside", ""),
-    State.RESOLVED: ("done", ""),
-    State.PRESUMED_RESOLVED: ("done", "it did not fail again"),
+    State.RESOLVED: ("done", "processed"),
+    State.PRESUMED_RESOLVED: ("done", "taken, not come back"),
     State.RETURNED: ("failed_again", "a new message continues it"),
     State.DISCARDED: ("discarded", ""),
     State.EXPIRED: ("discarded", "expired"),

@@ -9,7 +9,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any, NoReturn, Protocol
 
-from .receipts import ACKNOWLEDGED, Evidence, Receipt, RouteTrace, SentMessage
+from .receipts import TAKEN, Evidence, Receipt, RouteTrace, SentMessage
 
 Value = str | bytes | int | float | bool | datetime | None | list["Value"] | dict[str, "Value"]
 Headers = tuple[tuple[str, Value], ...]
@@ -326,7 +326,7 @@ class Broker(Protocol):
         return ""
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
-        """Tell for each message whether this consumer group has acknowledged it. A queue has no groups."""
+        """Tell for each message whether this consumer group has taken it. A queue has no groups."""
 
     def check_accepting(self) -> None:
         """Raise BrokerBusy if the broker would hold a message back without an answer."""
@@ -393,12 +393,12 @@ class LogBroker:
         if unread is None:
             note = f"The broker knows no consumer group {group} of {self.name}."
             return [Receipt(Evidence.WAITING, note)] * len(messages)
-        waiting = Receipt(Evidence.WAITING, f"The consumer group {group} has not acknowledged it.")
+        waiting = Receipt(Evidence.WAITING, f"The consumer group {group} has not taken it, or is still working on it.")
         receipts = dict.fromkeys(unread, waiting)
         if passed := [message for message in messages if message.position and message.position not in unread]:
             gone = Receipt(Evidence.GONE, f"It is no longer in {self.name}, so {group} may never have received it.")
             receipts |= dict.fromkeys(self.list_dropped(passed), gone)
-        return [receipts.get(message.position, ACKNOWLEDGED) for message in messages]
+        return [receipts.get(message.position, TAKEN) for message in messages]
 
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None

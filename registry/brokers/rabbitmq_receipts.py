@@ -15,7 +15,7 @@ from datetime import UTC, datetime, timedelta
 from .base import BrokerError
 from .rabbitmq_description import CLASSIC
 from .rabbitmq_management import SAMPLE_SECONDS, Management
-from .receipts import ACKNOWLEDGED, TOO_EARLY, Evidence, Receipt, SentMessage
+from .receipts import TAKEN, TOO_EARLY, Evidence, Receipt, SentMessage
 
 MAX_QUEUES = 6
 PROMPT_TIME = timedelta(seconds=15)
@@ -97,7 +97,7 @@ class QueueState:
                 return TOO_EARLY
         is_classic = self.management.fetch_queue(self.name).get("type") == CLASSIC
         if is_classic or datetime.now(UTC) > message.sent_at + QUORUM_DELAY:
-            return ACKNOWLEDGED
+            return TAKEN
         return TOO_EARLY
 
     def _describe_backlog(self) -> Receipt:

@@ -1,4 +1,4 @@
-"""What a broker knows about a message that is sent: where it goes, and whether its consumer has acknowledged it."""
+"""What a broker knows about a message that is sent: where it goes, and whether a consumer has taken it."""
 
 from dataclasses import dataclass
 from datetime import datetime
@@ -9,7 +9,10 @@ from typing import NamedTuple
 class Evidence(Enum):
     """Ordered from the best to the worst."""
 
-    ACKNOWLEDGED = auto()
+    TAKEN = auto()
+    """A consumer got the message. That doesn't say what it did with it."""
+    SEEMS_TAKEN = auto()
+    """The counts say so, but they are approximate, so further readings have to agree."""
     UNTRACEABLE = auto()
     """The broker can't tell, and nothing shows that the message still waits."""
     TOO_EARLY = auto()
@@ -24,7 +27,7 @@ class Evidence(Enum):
 class Receipt(NamedTuple):
     evidence: Evidence
     note: str = ""
-    """Why the message doesn't count as acknowledged."""
+    """Why the message doesn't count as taken."""
 
 
 class SentMessage(NamedTuple):
@@ -33,7 +36,7 @@ class SentMessage(NamedTuple):
     sent_at: datetime
 
 
-ACKNOWLEDGED = Receipt(Evidence.ACKNOWLEDGED)
+TAKEN = Receipt(Evidence.TAKEN)
 TOO_EARLY = Receipt(Evidence.TOO_EARLY, "The broker's counts don't include it yet.")
 
 

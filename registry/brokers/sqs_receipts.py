@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from .receipts import ACKNOWLEDGED, TOO_EARLY, Evidence, Receipt, SentMessage
+from .receipts import TAKEN, TOO_EARLY, Evidence, Receipt, SentMessage
 
 COUNT_DELAY = timedelta(minutes=1)
 """Amazon says that the counts may be this late."""
@@ -33,4 +33,4 @@ def build_receipt(queue: str, attributes: Mapping[str, str], message: SentMessag
         return Receipt(evidence, f"Messages of {queue} are in flight, and it may be one of them.")
     if age < max(COUNT_DELAY, min(time_to_fail, MAX_DELAY)):
         return TOO_EARLY
-    return ACKNOWLEDGED
+    return TAKEN

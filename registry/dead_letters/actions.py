@@ -10,6 +10,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.dead_letters import ledger, second_person
 from registry.dead_letters.content import payloads
+from registry.dead_letters.redrives import results
 from registry.design.attached_files import compute_digest
 from registry.models import (
     DeadLetter,
@@ -51,7 +52,7 @@ def park(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pers
 
 @transaction.atomic
 def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person) -> int:
-    """Reopen messages that were set aside, count as processed, or have an unknown result. Return how many."""
+    """Reopen messages that were set aside, are done without their consumer's report, or have an unknown result."""
     permissions.require_letter_editor(by)
     keys = set(keys)
     locks.lock_owner(source)
@@ -62,7 +63,7 @@ def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pe
     if deleted_keys and deleted_keys == keys:
         raise Conflict("The content was deleted when its retention period ended.", "There is nothing to send again.")
     keys -= deleted_keys
-    RedriveItem.objects.filter(letter__in=keys & sent_keys, state=ItemState.SENT).update(is_reopened=True)
+    results.record_reopening(keys & sent_keys)
     states = (*REOPENABLE, State.UNCERTAIN)
     return _move_letters(source, keys, states, State.OPEN, "letter.reopened", reason=reason, by=by)
 

@@ -9,7 +9,7 @@ from django.db.models import Q
 from registry.brokers import BROKERS, BrokerMessage
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import envelopes
-from registry.dead_letters.redrives import messages, returns
+from registry.dead_letters.redrives import messages, results, returns
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
@@ -48,7 +48,7 @@ def match_attempts(
             unmatched = [attempt for attempt in unmatched if attempt.letter_id != match.letter_id]
             yield (letter, message), match
         elif number := returns.parse_attempt_number(message.headers):
-            RedriveItem.objects.filter(attempts=number, job__source=source).update(doubt=CHANGED_RETURN)
+            results.record_doubt(RedriveItem.objects.filter(attempts=number, job__source=source), CHANGED_RETURN)
 
 
 def _hash_bodies(

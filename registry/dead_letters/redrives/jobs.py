@@ -12,12 +12,12 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import actions, destinations, ledger
-from registry.dead_letters.redrives import targets
+from registry.dead_letters.redrives import results, targets
 from registry.dead_letters.redrives.plan import Plan, make_plans
 from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
-from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED, IS_AWAITED, IS_SENT
+from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.background import queues
@@ -54,9 +54,10 @@ class Progress:
     resolved: int
     """Messages whose consumer reported that they were processed."""
     presumed_resolved: int
-    """Messages that were acknowledged and didn't fail again in time, or that a person marked as done."""
+    """Messages that have stayed away, or that a person marked as processed. For the counts below, see `Result`."""
+    processed: int
+    stayed_away: int
     acknowledged: int
-    """Messages that were acknowledged, and may still fail again."""
     unacknowledged: int
     result_unknown: int
     reopened: int
@@ -65,19 +66,15 @@ class Progress:
     def awaited(self) -> int:
         return self.acknowledged + self.unacknowledged
 
-    @property
-    def processed(self) -> int:
-        return self.resolved + self.presumed_resolved
-
 
 @dataclass(frozen=True, slots=True)
 class Outlook:
     """The sent messages of a redrive that have no result yet."""
 
     notes: list[tuple[str, int]]
-    """Why messages don't count as acknowledged, and how many."""
-    processed_at: datetime | None
-    """When the last acknowledged message will count as processed."""
+    """Why messages don't count as taken, and how many."""
+    ends_at: datetime | None
+    """Until when the last message that was taken is expected back if it fails."""
 
 
 def create_draft(
@@ -304,22 +301,18 @@ def load_outlook(job: RedriveJob) -> Outlook:
     awaited = job.items.filter(IS_AWAITED)
     note = Coalesce(NullIf("doubt", Value("")), "broker_note")
     notes = awaited.annotate(text=note).exclude(text="").values_list("text").annotate(Count("pk")).order_by("text")
-    processed_at = awaited.filter(IS_ACKNOWLEDGED).aggregate(at=Max("read_at"))["at"]
-    if processed_at:
-        processed_at += timedelta(seconds=job.source.returns_within_seconds)
-    return Outlook(list(notes[:MAX_NOTES]), processed_at)
+    ends_at = awaited.filter(IS_TAKEN).aggregate(at=Max("read_at"))["at"]
+    if ends_at:
+        ends_at += timedelta(seconds=job.returns_within_seconds)
+    return Outlook(list(notes[:MAX_NOTES]), ends_at)
 
 
 PROGRESS_FILTERS = {
     **{str(state): Q(state=state) for state in ItemState.values},
     "total": ~Q(state=ItemState.SKIPPED),
-    "came_back": Q(came_back=True),
     "resolved": IS_SENT & Q(letter__state=DeadLetter.State.RESOLVED),
     "presumed_resolved": IS_SENT & Q(letter__state=DeadLetter.State.PRESUMED_RESOLVED),
-    "acknowledged": IS_SENT & Q(letter__state=DeadLetter.State.PUBLISHED) & IS_ACKNOWLEDGED,
-    "unacknowledged": IS_SENT & Q(letter__state=DeadLetter.State.PUBLISHED) & ~IS_ACKNOWLEDGED,
-    "result_unknown": IS_SENT & Q(letter__state=DeadLetter.State.UNCERTAIN),
-    "reopened": Q(is_reopened=True, came_back=False),
+    **results.CONDITIONS,
 }
 """Defines which items each count of the progress includes."""
 

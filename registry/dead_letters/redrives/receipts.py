@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from registry.brokers import BROKERS, Broker, Mode, UnsupportedOperation
-from registry.brokers.receipts import ACKNOWLEDGED, Evidence, Receipt, SentMessage
+from registry.brokers.receipts import TAKEN, Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.connecting.own_places import PlaceFinder, simplify
 from registry.dead_letters.failure_headers.retry_names import strip_topic_suffix
@@ -33,10 +33,10 @@ class ReceiptRequest:
             max(receipts, key=lambda receipt: receipt.evidence.value)
             for receipts in zip(*receipts_by_group.values(), strict=True)
         ]
-        if ACKNOWLEDGED not in receipts:
+        if TAKEN not in receipts:
             return receipts
         objection = self._find_objection(list(receipts_by_group))
-        return [objection or receipt if receipt == ACKNOWLEDGED else receipt for receipt in receipts]
+        return [objection or receipt if receipt == TAKEN else receipt for receipt in receipts]
 
     def _ask_groups(self) -> dict[str, list[Receipt]]:
         """Ask the group that failed. If that is unknown, ask the design's groups, or else all of the broker's."""

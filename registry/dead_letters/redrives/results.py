@@ -1,46 +1,157 @@
-"""Decides whether a sent message counts as processed, or its result is unknown."""
+"""Decides what became of the messages that a redrive sent. Other modules only tell it what they have seen."""
 
+from collections.abc import Collection, Mapping
 from datetime import datetime, timedelta
 
-from django.db.models import Exists, OuterRef, QuerySet
+from django.db import models, transaction
+from django.db.models import Case, Q, QuerySet, Value, When
 from django.utils import timezone
 
+from registry.brokers.receipts import Evidence, Receipt
 from registry.dead_letters import ledger
-from registry.dead_letters.redrives import consumption
-from registry.models import DeadLetter, DeadLetterSource, RedriveItem
-from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED
+from registry.design.record.base import spell_duration
+from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
+from registry.services.validation import truncate
 
-PROCESSED_REASON = "Its consumer acknowledged it, and it did not fail again."
+PROCESSED_REASON = "Its consumer reported that it was processed."
+LATE_REASON = "A consumer has taken it."
 UNREAD_REASON = "Its source wasn't read again, so a second failure would not have been noticed."
 DROPPED_REASON = "The broker dropped uncollected dead letters, so a second failure may have been missed."
 REPORT_DELAY = timedelta(minutes=1)
 """How long a consumer's own report is awaited, if nothing else can tell the result."""
+COUNT_DELAY = timedelta(seconds=30)
+"""How long after a message has left its queue the broker may count it."""
+STEADY_TIME = timedelta(seconds=15)
+"""How long all readings of approximate counts have to agree."""
 BATCH = 2_000
 State = DeadLetter.State
 
 
-def decide_results(*, at: datetime | None = None) -> int:
-    """Return how many messages count as processed now.
+class Result(models.TextChoices):
+    """Each sent message has one. The values are the API's names, where it has the same count."""
 
-    That takes an acknowledgement, then the time to fail again, and then a reading of the source to its end.
+    PROCESSED = "processed", "Processed"
+    STAYED_AWAY = "stayed_away", "Taken, not come back"
+    TAKEN = "acknowledged", "Taken, may still come back"
+    CAME_BACK = "came_back", "Failed again"
+    NOT_KNOWN = "result_unknown", "Sent, result unknown"
+    REOPENED = "reopened", "Reopened"
+    SENT = "unacknowledged", "Sent"
+
+
+_IS_PRESUMED = Q(letter__state=State.PRESUMED_RESOLVED)
+_IS_BY_PERSON = Q(letter__moved_by__isnull=False)
+CONDITIONS: Mapping[str, Q] = {
+    Result.CAME_BACK: Q(came_back=True),
+    Result.PROCESSED: IS_SENT & (Q(letter__state=State.RESOLVED) | (_IS_PRESUMED & _IS_BY_PERSON)),
+    Result.STAYED_AWAY: IS_SENT & _IS_PRESUMED & ~_IS_BY_PERSON,
+    Result.TAKEN: IS_SENT & Q(letter__state=State.PUBLISHED) & IS_TAKEN,
+    Result.NOT_KNOWN: IS_SENT & Q(letter__state=State.UNCERTAIN),
+    Result.REOPENED: Q(is_reopened=True, came_back=False),
+    Result.SENT: IS_SENT & Q(letter__state=State.PUBLISHED) & ~IS_TAKEN,
+}
+
+
+def build_expression() -> Case:
+    """Return each item's result for a query; "" if it wasn't sent."""
+    cases = [When(condition, then=Value(str(name))) for name, condition in CONDITIONS.items()]
+    return Case(*cases, default=Value(""))
+
+
+def select_awaited() -> QuerySet[RedriveItem]:
+    """Select the items that were sent and have no final result."""
+    return RedriveItem.objects.filter(IS_AWAITED)
+
+
+def describe_return_time(job: RedriveJob) -> str:
+    minutes, seconds = divmod(job.returns_within_seconds, 60)
+    if seconds:
+        return spell_duration(f"PT{job.returns_within_seconds}S")
+    return spell_duration(f"PT{minutes}M")
+
+
+def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
+    """A second failure of these messages might not be noticed, so it means nothing if they stay away."""
+    items.update(doubt=truncate(doubt, 500))
+
+
+def record_reopening(letter_ids: Collection[int]) -> None:
+    RedriveItem.objects.filter(letter__in=letter_ids, state=RedriveItem.State.SENT).update(is_reopened=True)
+
+
+def record_report(letter_ids: Collection[int], at: datetime) -> int:
+    """The consumer's own report always counts. Return how many messages it resolves."""
+    count = 0
+    for state in (State.PUBLISHED, State.PRESUMED_RESOLVED, State.UNCERTAIN):
+        count += ledger.move_all(letter_ids, state, State.RESOLVED, reason=PROCESSED_REASON, at=at)
+    return count
+
+
+def record_return(item_id: int, locked_letter: DeadLetter, at: datetime) -> None:
+    if locked_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.PRESUMED_RESOLVED):
+        ledger.move(locked_letter, State.RETURNED, reason="It failed again.", at=at)
+    RedriveItem.objects.filter(pk=item_id).update(came_back=True)
+
+
+@transaction.atomic
+def record_receipt(job: RedriveJob, receipt: Receipt, item_ids: list[int]) -> None:
+    now = timezone.now()
+    note = truncate(receipt.note, 500)
+    # Whoever records a result locks the message before its item. Such a message is left for the next check.
+    letters = DeadLetter.objects.filter(pk__in=select_awaited().filter(pk__in=item_ids).values("letter")).order_by()
+    letter_ids = list(letters.select_for_update(no_key=True, skip_locked=True).values_list("pk", flat=True))
+    items = select_awaited().filter(job=job, letter__in=letter_ids)
+    items.exclude(broker_note=note).update(broker_note=note, missing_since=None)
+    match receipt.evidence:
+        case Evidence.TAKEN:
+            _mark_taken(items, now)
+        case Evidence.SEEMS_TAKEN:
+            items.filter(missing_since=None).update(missing_since=now)
+            _mark_taken(items.filter(missing_since__lt=now - STEADY_TIME), now)
+        case Evidence.UNTRACEABLE:
+            items.filter(read_at=None).update(read_at=now, is_read_assumed=True)
+        case Evidence.GONE:
+            items.update(read_at=now, is_read_assumed=True, doubt=note)
+        case Evidence.MISSING:
+            items.filter(missing_since=None).update(missing_since=now)
+            if read_through_at := job.source.read_through_at:
+                delay = COUNT_DELAY + timedelta(seconds=job.retry_seconds)
+                lost_items = items.filter(missing_since__lt=min(now, read_through_at) - delay)
+                lost_items.update(read_at=now, is_read_assumed=True, doubt=note)
+    if receipt.evidence in (Evidence.WAITING, Evidence.UNTRACEABLE):
+        overdue_items = items.filter(settled_at__lt=now - timedelta(seconds=job.returns_within_seconds))
+        ledger.mark_result_unknown(overdue_items.values_list("letter", flat=True), reason=note)
+
+
+def _mark_taken(items: QuerySet[RedriveItem], now: datetime) -> None:
+    items.update(read_at=now, is_read_assumed=False, broker_note="")
+    letter_ids = items.filter(IS_TAKEN).values_list("letter", flat=True)
+    ledger.move_all(letter_ids, State.UNCERTAIN, State.PUBLISHED, reason=LATE_REASON)
+
+
+def decide_results(*, at: datetime | None = None) -> int:
+    """Close the messages that were taken and have stayed away, and return how many.
+
+    That is only known when their source was read to its end after their time to come back.
     """
     now = at or timezone.now()
     count = 0
-    published = DeadLetter.objects.of_state(State.PUBLISHED)
-    for source in DeadLetterSource.objects.filter(Exists(published.filter(source=OuterRef("pk")))):
-        returns_within = timedelta(seconds=source.returns_within_seconds)
-        items = consumption.select_awaited().filter(letter__source=source, letter__state=State.PUBLISHED)
+    published_items = select_awaited().filter(letter__state=State.PUBLISHED)
+    for job in RedriveJob.objects.filter(pk__in=published_items.values("job")).select_related("source"):
+        source = job.source
+        returns_within = timedelta(seconds=job.returns_within_seconds)
+        items = published_items.filter(job=job)
         doubtful_items = items.exclude(doubt="").filter(settled_at__lte=now - min(returns_within, REPORT_DELAY))
         for doubt in set(doubtful_items.values_list("doubt", flat=True)):
             ledger.mark_result_unknown(_list_letters(doubtful_items.filter(doubt=doubt)), reason=doubt)
-        quiet_items = items.filter(IS_ACKNOWLEDGED, read_at__lte=now - returns_within)
+        quiet_items = items.filter(IS_TAKEN, read_at__lte=now - returns_within)
         if dropped_at := max(filter(None, (source.skipped_at, source.made_anew_at)), default=None):
-            quiet_items.filter(settled_at__lt=dropped_at).update(doubt=DROPPED_REASON)
+            record_doubt(quiet_items.filter(settled_at__lt=dropped_at), DROPPED_REASON)
         if source.read_through_at:
+            reason = f"It was taken, and didn't come back within {describe_return_time(job)}."
             while keys := _list_letters(quiet_items.filter(read_at__lte=source.read_through_at - returns_within)):
-                count += ledger.move_all(
-                    keys, State.PUBLISHED, State.PRESUMED_RESOLVED, reason=PROCESSED_REASON, at=now
-                )
+                count += ledger.move_all(keys, State.PUBLISHED, State.PRESUMED_RESOLVED, reason=reason, at=now)
         old_items = quiet_items.filter(settled_at__lt=now - timedelta(days=source.retention_days))
         ledger.mark_result_unknown(_list_letters(old_items), reason=UNREAD_REASON)
     return count

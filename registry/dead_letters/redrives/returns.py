@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, Headers, get_header
 from registry.dead_letters import ledger
+from registry.dead_letters.redrives import results
 from registry.dead_letters.redrives.messages import ROOT
 from registry.models import (
     DeadLetter,
@@ -30,7 +31,6 @@ NOT_ARRIVED = (State.OPEN, State.QUEUED)
 """The states of a message after a user or the broker reported that it didn't arrive."""
 UNSETTLED = (ItemState.WAITING, ItemState.SENDING, ItemState.UNCERTAIN)
 DELIVERED_LATE_REASON = "It was delivered after all."
-PROCESSED_REASON = "Its consumer reported that it was processed."
 RECEIVED_EARLY_REASON = "Its consumer received it before the broker's response was recorded."
 UNCHANGED_RETURN_REASON = "It was in the queue again, unchanged: it failed again, or the queue returned it late."
 
@@ -148,10 +148,7 @@ def resolve(
     keys = set(letter_by_attempt.values())
     now = at or timezone.now()
     _mark_arrived(letter_by_attempt, now)
-    return sum(
-        ledger.move_all(keys, from_state, State.RESOLVED, reason=PROCESSED_REASON, at=now)
-        for from_state in (State.PUBLISHED, State.PRESUMED_RESOLVED, State.UNCERTAIN)
-    )
+    return results.record_report(keys, now)
 
 
 def _mark_arrived(letter_by_attempt: Mapping[int, int], at: datetime) -> None:
@@ -184,11 +181,11 @@ def _mark_arrived(letter_by_attempt: Mapping[int, int], at: datetime) -> None:
     correct_delivered([*confirmed_attempts, *reported_attempts], at)
     for state, attempts in ((AttemptState.CONFIRMED, reported_attempts), (AttemptState.UNKNOWN, others)):
         RedriveAttempt.objects.filter(pk__in=[attempt.pk for attempt in attempts]).update(
-            state=state, settled_at=at, why=PROCESSED_REASON
+            state=state, settled_at=at, why=results.PROCESSED_REASON
         )
     ledger.move_all(keys, State.PUBLISHING, State.PUBLISHED, reason=RECEIVED_EARLY_REASON, at=at)
     items = RedriveItem.objects.filter(letter__in=keys, state__in=(ItemState.SENDING, ItemState.UNCERTAIN))
-    items.update(state=ItemState.SENT, note=PROCESSED_REASON, settled_at=at)
+    items.update(state=ItemState.SENT, note=results.PROCESSED_REASON, settled_at=at)
 
 
 def _lock_attempt(source: DeadLetterSource, number: int) -> RedriveAttempt | None:
@@ -209,12 +206,10 @@ def _mark_returned(attempt: RedriveAttempt, parent: DeadLetter, at: datetime) ->
     parent = DeadLetter.objects.select_for_update(no_key=True).get(pk=parent.pk)
     if parent.state == State.PUBLISHING and not _has_other_attempt(attempt):
         ledger.move(parent, State.PUBLISHED, reason="It failed again before the broker's response was recorded.", at=at)
-    if parent.state in (State.PUBLISHED, State.UNCERTAIN, State.PRESUMED_RESOLVED):
-        ledger.move(parent, State.RETURNED, reason="It failed again.", at=at)
+    results.record_return(attempt.item_id, parent, at)
     item = RedriveItem.objects.filter(pk=attempt.item_id)
     if parent.state == State.RETURNED:
         item.filter(state__in=(ItemState.SENDING, ItemState.UNCERTAIN)).update(state=ItemState.SENT, settled_at=at)
-    item.update(came_back=True)
 
 
 def _has_other_attempt(attempt: RedriveAttempt) -> bool:

@@ -24,7 +24,7 @@ from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
 from registry.dead_letters.redrives.recovery import expire_attempts
-from registry.dead_letters.redrives.results import decide_results
+from registry.dead_letters.redrives.results import decide_results, record_doubt
 from registry.dead_letters.redrives.round_trip import describe_doubt
 from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
@@ -246,7 +246,7 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
 def _record_doubt(client: Broker, claim: Claim) -> None:
     """A message never counts as processed if a second failure might not come back."""
     if doubt := describe_doubt(claim.attempt.letter.source, client.trace_route(claim.message)):
-        RedriveItem.objects.filter(pk=claim.attempt.item_id).update(doubt=truncate(doubt, 500))
+        record_doubt(RedriveItem.objects.filter(pk=claim.attempt.item_id), doubt)
 
 
 def _clean_answer(answer: str, claim: Claim) -> str:

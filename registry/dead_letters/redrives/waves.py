@@ -13,7 +13,7 @@ from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
-from registry.models.dead_letters.redrives import IS_ACKNOWLEDGED, IS_AWAITED
+from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN
 from registry.services.validation import clean_remark, truncate
 from registry.support.errors import Conflict
 
@@ -141,7 +141,7 @@ def _begin_wave(job: RedriveJob) -> None:
     awaited_items = _select_awaited(job)
     if awaited_items.filter(read_at__isnull=True).exists():
         return _set_trouble(job, WAITING_FOR_CONSUMER)
-    if job.needs_evidence and awaited_items.exclude(IS_ACKNOWLEDGED).exists():
+    if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
         return _set_trouble(job, WAITING_FOR_PERSON)
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
         ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.source.returns_within_seconds))
@@ -184,7 +184,7 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
 
 def _select_awaited(job: RedriveJob) -> QuerySet[RedriveItem]:
     """Reopening a message that wasn't acknowledged doesn't end the wait for it."""
-    items = job.items.filter(IS_AWAITED | (Q(is_reopened=True) & ~IS_ACKNOWLEDGED))
+    items = job.items.filter(IS_AWAITED | (Q(is_reopened=True) & ~IS_TAKEN))
     return items.filter(settled_at__gt=job.wait_skipped_at) if job.wait_skipped_at else items
 
 

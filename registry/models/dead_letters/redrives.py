@@ -11,6 +11,9 @@ from ..checks import both_or_neither, set_exactly_when
 from .letters import DeadLetter, PayloadEdit
 from .sources import DeadLetterSource
 
+QUIET_SECONDS = 10
+"""The time that a consumer gets to fail, apart from its wait queues."""
+
 
 class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
     def needing_worker(self) -> Self:
@@ -37,7 +40,7 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
             refused=items.filter(state=RedriveItem.State.REFUSED),
             result_unknown=Exists(sent_items.filter(letter__state=DeadLetter.State.UNCERTAIN)),
             awaited=Exists(sent_items.filter(letter__state=DeadLetter.State.PUBLISHED)),
-            processed=Exists(sent_items),
+            sent=Exists(sent_items),
         )
 
     def ended(self) -> Self:
@@ -69,6 +72,13 @@ class RedriveJob(models.Model):
         PAUSED = "paused", "Paused"
         FINISHED = "finished", "Finished"
         CANCELLED = "cancelled", "Cancelled"
+
+    class Question(models.TextChoices):
+        PAUSED = "paused", "It has paused itself. Is the cause fixed?"
+        NOT_TAKEN = "not_taken", "Nothing shows that the messages are taken. Is the consumer running?"
+        NOT_KNOWN = "not_known", "The broker can't tell what became of the messages. Did the consumer process them?"
+        UNCERTAIN = "uncertain", "Some deliveries are uncertain. Did these messages arrive?"
+        BLOCKED = "blocked", "The registry can't send or collect messages. Is the broker working?"
 
     source = models.ForeignKey(DeadLetterSource, on_delete=models.PROTECT, related_name="redrives")
     destination = models.CharField(max_length=300, blank=True, db_default="")
@@ -127,6 +137,15 @@ class RedriveJob(models.Model):
     skipped_envelopes = models.PositiveIntegerField(default=0, db_default=0)
     sends_envelopes = models.BooleanField(default=False, db_default=False)
     """Whether its requester chose to send envelopes that the source's conventions don't open."""
+    retry_seconds = models.PositiveIntegerField(default=0, db_default=0)
+    """How long a message that fails again spends in wait queues before it comes back, as far as the broker shows."""
+    consumer_groups = models.JSONField(default=dict, db_default={})
+    """For each topic, the group that its requester named for the messages that name none."""
+    question = models.CharField(max_length=20, choices=Question, blank=True, db_default="")
+    """What a person has to answer before it continues."""
+    is_question_new = models.BooleanField(default=False, db_default=False)
+    is_report_due = models.BooleanField(default=False, db_default=False)
+    """Whether it was started, and its requester hasn't been told its result."""
     lease_until = models.DateTimeField(null=True)
     fence = models.PositiveBigIntegerField(default=0)
 
@@ -154,7 +173,15 @@ class RedriveJob(models.Model):
                 condition=Q(state__in=["selecting", "canary", "running"]),
                 name="redrive_moving",
             ),
+            models.Index(fields=("requested_by",), condition=Q(is_report_due=True), name="redrive_report_due"),
         )
+
+    @property
+    def returns_within_seconds(self) -> int:
+        """How long a message that was taken has to stay away."""
+        if not self.retry_seconds:
+            return self.source.returns_within_seconds
+        return max(self.source.returns_within_seconds, self.retry_seconds + QUIET_SECONDS)
 
     @property
     def topic(self) -> str:
@@ -198,15 +225,15 @@ class RedriveItem(models.Model):
     note = models.CharField(max_length=500, blank=True)
     settled_at = models.DateTimeField(null=True)
     read_at = models.DateTimeField(null=True)
-    """When the broker first reported that the consumers have acknowledged the message."""
+    """When the broker first reported that a consumer has taken the message."""
     is_read_assumed = models.BooleanField(default=False, db_default=False)
     """Whether the broker can't report that, so that `read_at` is only when the message no longer seemed to wait."""
     broker_note = models.CharField(max_length=500, blank=True, db_default="")
-    """Why the message didn't count as acknowledged when the broker was last asked."""
+    """Why the message didn't count as taken when the broker was last asked."""
     missing_since = models.DateTimeField(null=True)
-    """Since when the message has been neither in its queue nor acknowledged."""
+    """Since when the broker has given the same answer, if one reading of it is not enough."""
     doubt = models.CharField(max_length=500, blank=True, db_default="")
-    """Why no answer of the broker can show that the message was processed."""
+    """Why the result is not known, whatever the broker says later."""
     is_reopened = models.BooleanField(default=False, db_default=False)
     """Whether a person reopened the message after it was sent. Its state then says nothing about this redrive."""
     searched_at = models.DateTimeField(null=True)
@@ -241,7 +268,7 @@ class RedriveItem(models.Model):
 
 IS_SENT = Q(state=RedriveItem.State.SENT, is_reopened=False)
 IS_AWAITED = IS_SENT & Q(letter__state__in=(DeadLetter.State.PUBLISHED, DeadLetter.State.UNCERTAIN))
-IS_ACKNOWLEDGED = Q(read_at__isnull=False, is_read_assumed=False, doubt="")
+IS_TAKEN = Q(read_at__isnull=False, is_read_assumed=False, doubt="")
 
 
 class RedriveAttempt(models.Model):

@@ -339,11 +339,14 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(
     read_at = timezone.now()
     job.items.update(read_at=read_at)
     page, until = client.get(address), read_at + timedelta(seconds=600)
-    assert "30 of 30 acknowledged by the consumer" in text(page) and f"{until:%H:%M}" in text(page)
+    assert "30 of 30 taken, may still come back" in text(page) and f"{until:%H:%M}" in text(page)
     assert 'hx-trigger="every 15s"' in page.content.decode()
     results.decide_results(at=until)
     page = client.get(address)
-    assert "30 of 30 processed" in text(page) and "data-refreshes" not in page.content.decode()
+    assert (
+        "30 of 30 taken, not come back within 10 minutes" in text(page)
+        and "data-refreshes" not in page.content.decode()
+    )
 
 
 @pytest.mark.slow
@@ -361,7 +364,7 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     results.decide_results(at=redriving.get_future_time())
     client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "3 of 4 processed" in text(page) and "3 processed 1 failed again" in text(page)
+    assert "3 of 4 taken, not come back" in text(page) and "3 taken, not come back 1 failed again" in text(page)
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
     for show, label, expected in (
         ("processed", "processed", [processed, *presumed]),

@@ -75,7 +75,7 @@ def test_nats_message_is_read_when_it_is_acknowledged(urls: Urls) -> None:
         asyncio.run(consume())
         assert client.list_unread(GROUP, {*positions, ""}) == {*positions[1:], ""}
         assert_read_back(client, positions)
-        assert ask(client, GROUP, positions[0]) is Evidence.ACKNOWLEDGED
+        assert ask(client, GROUP, positions[0]) is Evidence.TAKEN
         world.drop_first(place, 3)
         assert ask(client, GROUP, positions[2]) is Evidence.GONE
 

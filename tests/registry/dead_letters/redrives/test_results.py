@@ -69,19 +69,20 @@ def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory
     assert browser.post(url, fields | {"note": ""}).status_code == 400
     assert browser.post(url, fields).status_code == 302
     assert list_states(source) == [state]
+    assert ("1 of 1 processed" in text(browser.get(url))) == (act == "all_done")
 
 
 def test_second_retry_is_judged_by_itself(letter, source, stream, ops_on_call, start_redrive):
     first_job = wait()
     browser, url = browse(ops_on_call), reverse("letter", args=[letter.pk])
-    assert "Sent, result unknown. The consumer group payment-workers has not acknowledged it" in text(browser.get(url))
+    assert "Sent, result unknown. The consumer group payment-workers has not taken it" in text(browser.get(url))
     assert browser.post(url, {"act": "retry"})["Location"] == reverse(
         "redrive-new", args=[source.pk], query={"letters": letter.pk}
     )
     run_cycles(start_redrive())
     assert list_states(source) == ["published"]
     stream.consume()
-    assert (jobs.get_progress(wait()).processed, jobs.get_progress(first_job).processed) == (1, 0)
+    assert (jobs.get_progress(wait()).stayed_away, jobs.get_progress(first_job).stayed_away) == (1, 0)
 
 
 def test_unknown_result_does_not_hold_back_its_key(letter, source, start_redrive):

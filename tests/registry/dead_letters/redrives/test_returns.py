@@ -446,7 +446,7 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
         assert results.decide_results(at=get_future_time()) == 0
     set_read_through(at + timedelta(seconds=source.returns_within_seconds))
     assert results.decide_results(at=get_future_time()) == 1
-    assert DeadLetter.objects.get().why == "Its consumer acknowledged it, and it did not fail again."
+    assert DeadLetter.objects.get().why == "It was taken, and didn't come back within 10 minutes."
 
 
 @pytest.mark.slow

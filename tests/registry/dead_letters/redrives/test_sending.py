@@ -117,11 +117,11 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     assert (progress.total, progress.sent, progress.cancelled, progress.waiting) == (3, 1, 2, 0)
     last = source.letters.get(state="published").moved_at
     mark_read()
-    assert jobs.load_outlook(job).processed_at == last + timedelta(seconds=source.returns_within_seconds)
+    assert jobs.load_outlook(job).ends_at == last + timedelta(seconds=source.returns_within_seconds)
     assert drive(start_redrive()).state == "finished"
     # Messages of another redrive don't count.
     progress = jobs.get_progress(job)
-    assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).processed_at) == (0, 1, None)
+    assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).ends_at) == (0, 1, None)
 
 
 @pytest.mark.slow

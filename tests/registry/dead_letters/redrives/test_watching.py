@@ -57,7 +57,7 @@ def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
 def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
     assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER.text
-    assert read_note(job) == "The consumer group payment-workers has not acknowledged it."
+    assert read_note(job) == "The consumer group payment-workers has not taken it, or is still working on it."
     assert results.decide_results(at=get_future_time()) == 0
     assert len(stream.read_ids()) == 1
 
@@ -91,7 +91,7 @@ def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream:
     stream.client.xgroup_destroy(stream.name, "payment-workers")
     assert read_note(job).endswith(f"The broker knows no consumer group payment-workers of {stream.name}.")
     Broker.objects.update(url="redis://127.0.0.1:1/0")
-    assert "The broker doesn't say whether it was acknowledged. Redis is not responding" in read_note(job)
+    assert "The broker doesn't say whether it was taken. Redis is not responding" in read_note(job)
 
 
 def test_user_can_stop_waiting_for_one_wave(
@@ -116,7 +116,7 @@ class TestDesignWithoutGroups:
         return document
 
     def test_groups_of_the_broker_are_waited_for(self, job: RedriveJob) -> None:
-        assert "payment-workers has not acknowledged" in read_note(job)
+        assert "payment-workers has not taken" in read_note(job)
 
     def test_without_any_group_the_result_is_unknown(self, job: RedriveJob, stream: Stream) -> None:
         stream.client.xgroup_destroy(stream.name, "payment-workers")
