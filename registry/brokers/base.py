@@ -246,6 +246,8 @@ class OutgoingMessage:
     """The original RabbitMQ exchange, if it is known."""
     rejected_in: str = ""
     """The queue from which RabbitMQ itself moved the message to the dead letters."""
+    expiries: tuple[tuple[str, int], ...] = ()
+    """The RabbitMQ queues in which the message expired before it became a dead letter, and how often."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -322,8 +324,12 @@ class Broker(Protocol):
         return RouteTrace()
 
     def explain_missing_receipts(self) -> str:
-        """Return why the broker won't tell whether messages to this place were acknowledged, or "" if it will."""
+        """Return what this broker won't tell about sent messages, although its kind usually does, or ""."""
         return ""
+
+    def has_listener(self, group: str) -> bool | None:
+        """Whether a consumer is connected; of any group if `group` is "". None if the broker doesn't say."""
+        return None
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         """Tell for each message whether this consumer group has taken it. A queue has no groups."""

@@ -121,6 +121,8 @@ class Description:
     delivery_counting_kinds: tuple[str, ...] = ()
     """The kinds of queues that count how often they delivered a message."""
 
+    blind_spot: str = "A consumer that skips or loses a message that it has taken goes unseen."
+    """What can't be known about a redrive. Its dialog says so beforehand."""
     assigns_message_ids: bool = False
     """Whether each send gets a new ID, which consumers don't know."""
     detects_replaced_log: bool = True

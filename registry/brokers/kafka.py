@@ -263,6 +263,14 @@ class Kafka(LogBroker, Broker):
             raise BrokerError(f"Kafka does not list its consumer groups: {error.args[0].str()}") from None
         return [group for group, positions in offsets.items() if any(position.offset >= 0 for position in positions)]
 
+    def has_listener(self, group: str) -> bool | None:
+        groups = self.list_readers()
+        if group in groups:
+            groups = [group]
+        if not groups:
+            return None
+        return bool(self.filter_active(groups))
+
     def filter_active(self, groups: Sequence[str]) -> Sequence[str]:
         admin = self._open_admin()
         try:

@@ -53,7 +53,7 @@ from .base import (
     get_header,
 )
 from .rabbitmq_description import CLASSIC, EXCHANGE, QUORUM, RABBITMQ, STREAM
-from .rabbitmq_management import Management
+from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue
 from .rabbitmq_routes import Router
 from .receipts import Receipt, RouteTrace, SentMessage
 
@@ -87,6 +87,7 @@ ENCODE_ERRORS = (struct.error, TypeError, ValueError, AttributeError, FrameSynta
 """The client's errors for values that AMQP can't represent."""
 MAX_KEY_SIZE = 255
 BLOCKED = "RabbitMQ blocks publishers, because it is low on memory or disk space."
+CHECK_YOURSELF = "You will have to check the result yourself."
 STREAM_RECEIPTS = "RabbitMQ doesn't report how far a stream was read."
 
 
@@ -155,14 +156,25 @@ class RabbitMQ(Broker):
 
     def explain_missing_receipts(self) -> str:
         if self.is_stream:
-            return STREAM_RECEIPTS
+            return f"{CHECK_YOURSELF} {STREAM_RECEIPTS}"
         try:
-            self.management.list_exchanges()
+            if not self.management.has_statistics():
+                return NO_STATISTICS
         except UnsupportedOperation:
-            return f"{rabbitmq_receipts.NO_COUNTS} An administrator can add its URL to the broker."
+            return f"{CHECK_YOURSELF} {rabbitmq_receipts.NO_COUNTS} An administrator can add its URL to the broker."
         except BrokerError as error:
-            return f"{rabbitmq_receipts.NO_COUNTS} {error}"
+            return f"{CHECK_YOURSELF} {rabbitmq_receipts.NO_COUNTS} {error}"
         return ""
+
+    def has_listener(self, group: str) -> bool | None:
+        if self.place.kind in (EXCHANGE, STREAM):
+            return None
+        with self._open_channel() as channel:
+            return bool(channel.queue_declare(self.place.name, passive=True).consumer_count)
+
+    def list_failure_origins(self) -> list[str]:
+        feeders = self.management.find_feeders(self.place.name, ())
+        return sorted(name for name, settings in feeders.items() if not is_wait_queue(settings))
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         """The groups of an exchange are the queues that it delivers to."""

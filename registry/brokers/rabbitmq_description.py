@@ -63,6 +63,7 @@ RABBITMQ = Description(
     look_risk="The messages are delivered to the registry and put back. They are marked as redelivered, and may"
     " change their place in the queue. A look is refused if the queue might drop a message for it.",
     delivery_counting_kinds=(QUORUM,),
+    blind_spot="RabbitMQ only counts a queue's messages, so one hung consumer of several can go unseen.",
     has_management_api=True,
     has_routing_keys=True,
     keeps_sent_time=True,

@@ -10,6 +10,7 @@ WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check its URL 
 KEYED_EXCHANGES = ("direct", "topic", "fanout")
 """These route by the key alone."""
 LIVE_COUNTS = "disable_stats=true&enable_queue_totals=true"
+NO_STATISTICS = "RabbitMQ collects no statistics, so the registry can't see policies, a purge or a hung consumer."
 MAX_FOLLOWED_QUEUES = 20
 SAMPLE_SECONDS = 5
 
@@ -32,6 +33,13 @@ class Management:
         if not isinstance(queue, dict):
             raise BrokerError(WRONG_ANSWER)
         return queue
+
+    def has_statistics(self) -> bool:
+        """Without them, a missing count isn't zero."""
+        overview = self._fetch("/api/overview?columns=disable_stats,rates_mode")
+        if not isinstance(overview, dict):
+            raise BrokerError(WRONG_ANSWER)
+        return not overview.get("disable_stats") and overview.get("rates_mode") != "none"
 
     def count_events(self, name: str, event: str, *, seconds_ago: int = 0) -> int:
         """Count events such as `ack`. The count is seconds old, and starts anew with the queue or its node."""
@@ -86,20 +94,39 @@ class Management:
         steps = [(queue, keys)]
         while steps and len(reached_queues) < MAX_FOLLOWED_QUEUES:
             name, keys = steps.pop()
-            exchange = self._read_setting(name, "dead-letter-exchange")
+            settings = self.fetch_queue(name)
+            exchange = read_setting(settings, "dead-letter-exchange")
+            if exchange is None and name == queue and "effective_policy_definition" not in settings:
+                raise UnsupportedOperation(f"RabbitMQ doesn't show the policy of {name}.")
             if exchange is None:
                 continue
-            if (dead_letter_key := self._read_setting(name, "dead-letter-routing-key")) is not None:
+            if (dead_letter_key := read_setting(settings, "dead-letter-routing-key")) is not None:
                 keys = [dead_letter_key]
             next_queues = self.find_queues(exchange, keys) - reached_queues
             reached_queues |= next_queues
             steps += [(next_queue, keys) for next_queue in next_queues]
         return frozenset(reached_queues)
 
-    def _read_setting(self, name: str, setting: str) -> Any:
-        queue = self.fetch_queue(name)
-        policy = queue.get("effective_policy_definition") or {}
-        return (queue.get("arguments") or {}).get(f"x-{setting}", policy.get(setting))
+    def find_feeders(self, queue: str, keys: Collection[str]) -> dict[str, dict[str, Any]]:
+        """Return the settings of the other queues that dead-letter straight into this one.
+
+        `keys` are those of the messages. Without them, any binding of a named exchange fits.
+        """
+        bindings = self._fetch_list(f"/api/queues/{{vhost}}/{quote(queue, safe='')}/bindings")
+        exchanges = {binding.get("source") for binding in bindings}
+        queues = self._fetch_by_name("/api/queues/{vhost}?columns=name,consumers,arguments,effective_policy_definition")
+        feeders = {}
+        for name, settings in queues.items():
+            exchange = read_setting(settings, "dead-letter-exchange")
+            if name == queue or exchange not in exchanges:
+                continue
+            own_key = read_setting(settings, "dead-letter-routing-key")
+            receivers = keys if own_key is None else [own_key]
+            if exchange:
+                receivers = self.list_receivers(exchange, receivers or None)
+            if queue in receivers:
+                feeders[name] = settings
+        return feeders
 
     def _list_bindings(self, exchange: str, keys: Collection[str] | None) -> list[dict[str, Any]]:
         kind = str(self.list_exchanges().get(exchange, {}).get("type"))
@@ -130,6 +157,15 @@ class Management:
             # Never Unreachable: the management API may be down while messages can be sent.
             raise BrokerError(str(answer))
         return answer
+
+
+def read_setting(queue: dict[str, Any], setting: str) -> Any:
+    policy = queue.get("effective_policy_definition") or {}
+    return (queue.get("arguments") or {}).get(f"x-{setting}", policy.get(setting))
+
+
+def is_wait_queue(queue: dict[str, Any]) -> bool:
+    return read_setting(queue, "message-ttl") is not None and not queue.get("consumers")
 
 
 def is_match(kind: str, pattern: str, key: str) -> bool:

@@ -1,28 +1,29 @@
-"""Tells from the counts of a RabbitMQ queue whether its consumer has acknowledged messages.
+"""Tells from the counts of a RabbitMQ queue whether messages no longer wait, and whether that raises a doubt.
 
-An empty queue isn't enough: it may have been purged, or deleted and declared again. So its count of acknowledgements
-has to have risen by the number of messages too. Those may be of other messages, so no message may have left the queue
-without a delivery either. The counts before sending take the place of a message's position.
+The counts include all other traffic, so they never show what became of one message. The counts before sending take the
+place of a message's position.
 """
 
 import zlib
-from bisect import bisect_left
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 
 from .base import BrokerError
 from .rabbitmq_description import CLASSIC
-from .rabbitmq_management import SAMPLE_SECONDS, Management
+from .rabbitmq_management import NO_STATISTICS, SAMPLE_SECONDS, Management, read_setting
 from .receipts import TAKEN, TOO_EARLY, Evidence, Receipt, SentMessage
 
 MAX_QUEUES = 6
-PROMPT_TIME = timedelta(seconds=15)
-"""A later acknowledgement suggests that the message had to wait, so that it could be purged or expire."""
-QUORUM_DELAY = timedelta(seconds=10)
-"""A quorum queue reports its length every five seconds."""
-NO_COUNTS = "RabbitMQ only reports acknowledgements through its management API."
+REPORT_SECONDS = 2 * SAMPLE_SECONDS
+"""How late the counts can be."""
+PROMPT_SECONDS = 15
+"""A message that is taken later had to wait, so that it could be purged or expire."""
+PERIODS_S = (5, 10, 20, 40, 80, 160, 320, 580)
+"""Messages share these, because each costs a request. RabbitMQ keeps its samples for ten minutes."""
+NO_COUNTS = "RabbitMQ only shows through its management API whether a consumer works."
 
 
 def record_counts(management: Management, queues: Sequence[str]) -> str:
@@ -44,7 +45,7 @@ def _estimate_dropped(management: Management, queue: str) -> int:
     published_count = management.count_events(queue, "publish")
     ready_count = int(management.fetch_queue(queue).get("messages_ready") or 0)
     latest_estimate = max(0, published_count - management.count_first_deliveries(queue) - ready_count)
-    upper_bound = published_count - management.count_first_deliveries(queue, seconds_ago=2 * SAMPLE_SECONDS)
+    upper_bound = published_count - management.count_first_deliveries(queue, seconds_ago=REPORT_SECONDS)
     return min(latest_estimate, upper_bound)
 
 
@@ -56,49 +57,64 @@ class QueueState:
     management: Management
 
     def build_receipts(self, messages: Sequence[SentMessage]) -> list[Receipt]:
-        counts_before = [self._parse_counts(message.position)[0] for message in messages]
-        known_counts = sorted(count for count in counts_before if count is not None)
+        batch_sizes = Counter(self._parse_counts(message.position)[0] for message in messages)
         receipts = []
-        for message, count_before in zip(messages, counts_before, strict=True):
-            if count_before is None:
-                receipts.append(self._judge_without_counts("The queue's counts were not recorded when it was sent."))
-                continue
-            sent_since = len(known_counts) - bisect_left(known_counts, count_before)
+        for message in messages:
             try:
-                receipts.append(self._judge(message, count_before, sent_since))
+                receipts.append(self._judge(message, batch_sizes))
             except BrokerError as error:
-                receipts.append(self._judge_without_counts(str(error)))
+                receipts.append(self._judge_without_counts(f"{NO_COUNTS} {error}"))
         return receipts
 
     def _judge_without_counts(self, reason: str) -> Receipt:
         if self.ready_count:
             return self._describe_backlog()
-        return Receipt(Evidence.UNTRACEABLE, f"{NO_COUNTS} {reason}")
+        return Receipt(Evidence.UNTRACEABLE, reason)
 
-    def _judge(self, message: SentMessage, count_before: int, sent_since: int) -> Receipt:
-        acknowledged_since = self.management.count_events(self.name, "ack") - count_before
-        if acknowledged_since < 0:
+    def _judge(self, message: SentMessage, batch_sizes: Counter[int | None]) -> Receipt:
+        if not self.management.has_statistics():
+            if self.consumer_count and not self.ready_count:
+                return TAKEN
+            return self._judge_without_counts(NO_STATISTICS)
+        count_before, _ = self._parse_counts(message.position)
+        if count_before is None:
+            return self._judge_without_counts("The queue's counts were not recorded when it was sent.")
+        finished_count = self.management.count_events(self.name, "ack")
+        if finished_count < count_before:
             return Receipt(Evidence.GONE, f"{self.name} was deleted or RabbitMQ was restarted after it was sent.")
-        if self.ready_count:
+        age_s = (datetime.now(UTC) - message.sent_at).total_seconds()
+        if self.ready_count and not self._has_only_newer(age_s):
             return self._describe_backlog()
-        is_empty = not self.management.count_messages(self.name)
-        if is_empty and (acknowledged_since < sent_since or self._has_dropped_since(message)):
-            return Receipt(Evidence.MISSING, f"It has left {self.name}, but RabbitMQ has counted no acknowledgement.")
-        if acknowledged_since < sent_since:
-            return Receipt(Evidence.WAITING, f"The consumer of {self.name} has received it, but not acknowledged it.")
-        if not is_empty:
-            return Receipt(
-                Evidence.UNTRACEABLE, f"The consumer of {self.name} holds messages, and it may be one of them."
-            )
-        if datetime.now(UTC) > message.sent_at + PROMPT_TIME:
-            # Publishers and consumers report at different times. Wait until what was acknowledged counts as published.
-            earlier_count = self.management.count_events(self.name, "ack", seconds_ago=2 * SAMPLE_SECONDS)
-            if earlier_count - count_before < sent_since:
+        expected_count = count_before + batch_sizes[count_before]
+        if self.ready_count or self.management.count_messages(self.name):
+            if age_s < REPORT_SECONDS + PERIODS_S[0]:
                 return TOO_EARLY
-        is_classic = self.management.fetch_queue(self.name).get("type") == CLASSIC
-        if is_classic or datetime.now(UTC) > message.sent_at + QUORUM_DELAY:
-            return TAKEN
-        return TOO_EARLY
+            if finished_count < expected_count or not self._count_since("ack", age_s):
+                return Receipt(Evidence.WAITING, f"The consumers of {self.name} hold messages, and finish too few.")
+        if finished_count < expected_count or (not self.ready_count and self._has_dropped_since(message)):
+            return Receipt(Evidence.MISSING, f"It has left {self.name}, but may have been rejected or dropped.")
+        # Publishers and consumers report at different times, so a purge shows late.
+        if (
+            age_s > PROMPT_SECONDS
+            and self.management.count_events(self.name, "ack", seconds_ago=REPORT_SECONDS) < expected_count
+        ):
+            return TOO_EARLY
+        # A quorum queue reports its length late too.
+        if age_s < REPORT_SECONDS and self.management.fetch_queue(self.name).get("type") != CLASSIC:
+            return TOO_EARLY
+        return TAKEN
+
+    def _has_only_newer(self, age_s: float) -> bool:
+        """A queue delivers in order, so a message has left it if fewer wait than have arrived since."""
+        if not self.consumer_count or read_setting(self.management.fetch_queue(self.name), "max-priority"):
+            return False
+        return self.ready_count <= self._count_since("publish", age_s)
+
+    def _count_since(self, event: str, age_s: float) -> int:
+        """Count only events that certainly came after a message of this age."""
+        period_s = max((period for period in PERIODS_S if period <= age_s - REPORT_SECONDS), default=0)
+        count_now = self.management.count_events(self.name, event)
+        return count_now - self.management.count_events(self.name, event, seconds_ago=period_s)
 
     def _describe_backlog(self) -> Receipt:
         if self.consumer_count:

@@ -5,12 +5,18 @@ Consumers and RabbitMQ itself route later tries and dead letters by both, so the
 
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from .base import BrokerError, OutgoingMessage, Place, get_header
 from .rabbitmq_description import EXCHANGE
-from .rabbitmq_management import Management
+from .rabbitmq_management import Management, is_wait_queue, read_setting
+from .rabbitmq_receipts import REPORT_SECONDS
 from .receipts import RouteTrace
+
+USUAL_WAITS = 3
+"""How often a message is taken to pass a wait queue if RabbitMQ hasn't counted that."""
+MAX_ASSUMED_WAIT_S = 600
+"""For a wait queue whose TTL is hidden, or which may serve something else than retries."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +45,7 @@ class Router:
     may_name_queue: Callable[[str], bool]
     may_write: Callable[[str, str], bool]
     """Whether the registry's user may publish to an exchange with a key."""
+    _traces: dict[object, RouteTrace] = field(default_factory=dict)
 
     def choose(self, message: OutgoingMessage) -> Route:
         queue, key = self.place.name, message.routing_key
@@ -72,15 +79,47 @@ class Router:
 
     def trace(self, message: OutgoingMessage) -> RouteTrace:
         route = self.choose(message)
-        # If the consumer's code wrote the dead letter, the queue's settings say nothing about the next one.
-        if message.rejected_in:
-            [queue] = self.list_queues(message, route)
+        way = (route, message.rejected_in, message.expiries)
+        if way not in self._traces:
+            self._traces[way] = self._follow(message, route)
+        return self._traces[way]
+
+    def _follow(self, message: OutgoingMessage, route: Route) -> RouteTrace:
+        failure_places = None
+        waits: dict[str, float] = {}
+        for queue in self.list_queues(message, route):
+            next_queues: frozenset[str] = frozenset()
             with suppress(BrokerError):
-                failure_queues = self.management.find_failure_queues(queue, route.keys)
-                # In a loop of delayed tries, the consumer's code ends the loop.
-                if queue not in failure_queues:
-                    return RouteTrace(str(route), route.change, failure_queues)
-        return RouteTrace(str(route), route.change)
+                next_queues = self.management.find_failure_queues(queue, route.keys)
+                # The consumer's code decides if it wrote the dead letter, or has to end a loop of delayed tries.
+                is_by_broker = message.rejected_in and queue not in next_queues
+                # A policy that RabbitMQ doesn't show may lead on.
+                is_visible = (next_queues and not message.expiries) or self.management.has_statistics()
+                if is_by_broker and is_visible:
+                    failure_places = next_queues
+            if failure_places is None or message.expiries:
+                with suppress(BrokerError):
+                    waits |= self._measure_waits(queue, next_queues, route, dict(message.expiries))
+        return RouteTrace(str(route), route.change, failure_places, waits, count_delay_s=REPORT_SECONDS)
+
+    def _measure_waits(
+        self, queue: str, next_queues: frozenset[str], route: Route, expiries: dict[str, int]
+    ) -> dict[str, float]:
+        """A wait queue gets the messages that this queue rejects, or the consumer itself publishes to it."""
+        waits: dict[str, float] = {}
+        if not self.management.has_statistics():
+            waits = dict.fromkeys(expiries.keys() - {queue}, MAX_ASSUMED_WAIT_S)
+        for name, settings in self.management.find_feeders(queue, route.keys).items():
+            if is_wait_queue(settings):
+                ttl_ms = read_setting(settings, "message-ttl")
+                # RabbitMQ 4 counts anew whenever a consumer publishes the message.
+                count = max(expiries.get(name, 0), USUAL_WAITS)
+                waits[name] = min(ttl_ms / 1000 * count, MAX_ASSUMED_WAIT_S)
+        for name in next_queues - {queue}:
+            ttl_ms = read_setting(self.management.fetch_queue(name), "message-ttl")
+            if ttl_ms is not None and (name in waits or name in expiries):
+                waits[name] = ttl_ms / 1000 * expiries.get(name, USUAL_WAITS)
+        return waits
 
     def _find_queues(self, route: Route) -> list[str]:
         try:

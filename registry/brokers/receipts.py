@@ -1,6 +1,7 @@
 """What a broker knows about a message that is sent: where it goes, and whether a consumer has taken it."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, auto
 from typing import NamedTuple
@@ -50,3 +51,7 @@ class RouteTrace:
     """How the route differs from the original one, in a way that may send a later try or failure elsewhere."""
     failure_places: frozenset[str] | None = None
     """The queues to which the broker would move the message if it failed. None if the broker can't tell."""
+    waits: Mapping[str, float] = field(default_factory=dict)
+    """The seconds that a failing message spends in each wait queue, over all its tries."""
+    count_delay_s: int = 0
+    """About how long the broker's counts take to show that the message was taken."""

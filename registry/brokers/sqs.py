@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
-from functools import cache
+from functools import cache, cached_property
 from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit, urlunsplit
 
@@ -46,7 +46,7 @@ from .base import (
 )
 from .receipts import Receipt, RouteTrace, SentMessage
 from .sqs_description import ID_HEADERS, find_region
-from .sqs_receipts import build_receipt, parse_redrive_policy
+from .sqs_receipts import build_receipt, compute_delay, parse_redrive_policy
 
 LEASE_S = 120
 """How many seconds the messages stay invisible to other consumers. If committing took longer, another consumer could
@@ -113,9 +113,18 @@ class SQS(Broker):
         return [build_receipt(self.name, attributes, message) for message in messages]
 
     def trace_route(self, message: OutgoingMessage) -> RouteTrace:
-        if arn := self.fetch_redrive_policy(self.name).get("deadLetterTargetArn"):
-            return RouteTrace(failure_places=frozenset({arn.rpartition(":")[2]}))
-        return RouteTrace()
+        return self._route
+
+    @cached_property
+    def _route(self) -> RouteTrace:
+        try:
+            attributes = self._fetch_attributes(self.queue)
+        except BrokerError:
+            return RouteTrace()
+        trace = RouteTrace(count_delay_s=int(compute_delay(attributes).total_seconds()))
+        if arn := parse_redrive_policy(attributes).get("deadLetterTargetArn"):
+            return replace(trace, failure_places=frozenset({arn.rpartition(":")[2]}))
+        return trace
 
     def list_failure_origins(self) -> list[str]:
         response = self._call("list_dead_letter_source_queues", QueueUrl=self.queue)

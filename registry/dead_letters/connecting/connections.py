@@ -22,7 +22,7 @@ from registry.access import permissions
 from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable, UnsupportedOperation
 from registry.brokers.base import PermissionMissing, refuse_management
 from registry.brokers.description import InvalidAddress, Login
-from registry.brokers.rabbitmq_management import WRONG_ANSWER, Management
+from registry.brokers.rabbitmq_management import NO_STATISTICS, WRONG_ANSWER, Management
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import (
     addresses,
@@ -310,7 +310,10 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
 def _check_management(broker: Broker) -> ConnectionTest:
     try:
         with suppress(UnsupportedOperation):
-            open_management(broker).list_exchanges()
+            management = open_management(broker)
+            management.list_exchanges()
+            if not management.has_statistics():
+                return ConnectionTest(True, f"The broker responds. {NO_STATISTICS}")
     except BrokerError as error:
         return ConnectionTest(False, f"The broker responds, but its management API doesn't. {error}")
     return ConnectionTest(True, "The broker responds.")

@@ -66,7 +66,8 @@ class PlaceFinder:
             return []
         return [name for name in receivers if name in self.listed_places]
 
-    def list_failure_origins(self) -> list[str]:
+    @cached_property
+    def failure_origins(self) -> list[str]:
         try:
             with connections.open(self.source.broker, self.source.place, self.source.place_kind) as client:
                 return client.list_failure_origins()

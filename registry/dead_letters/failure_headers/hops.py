@@ -100,6 +100,15 @@ def read_hops(headers: Headers, broker_kind: str, own_header: str = "") -> list[
     return sorted(hops, key=lambda hop: hop.is_expiry)
 
 
+def count_expiries(headers: Headers) -> tuple[tuple[str, int], ...]:
+    """Return how often the message expired in each RabbitMQ queue."""
+    expiries = []
+    for entry in list_tables(HeaderFields(headers).get_value("x-death", "x-opt-deaths")):
+        if clean_text(entry.get("reason")) == "expired":
+            expiries.append((clean_text(entry.get("queue")), parse_count(entry.get("count")) or 1))
+    return tuple(expiries)
+
+
 def _read_origin_headers(values: dict[str, list[Value]], origin_headers: tuple[OriginHeader, ...]) -> list[Hop]:
     hops = []
     for header in origin_headers:

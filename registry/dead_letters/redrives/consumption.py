@@ -68,5 +68,8 @@ def _ask_destination(job: RedriveJob, topic: str, sent_by_failure: SentByFailure
     route, finder = load_route(job.source, topic), PlaceFinder(job.source)
     with connections.open(job.source.broker, topic, job.topics[topic]) as client:
         for (consumer, origin), messages in sent_by_failure.items():
-            request = ReceiptRequest(client, route, finder, consumer, origin, list(messages.values()))
+            group = consumer or job.consumer_groups.get(topic, "")
+            request = ReceiptRequest(
+                client, route, finder, group, origin, list(messages.values()), bool(job.retry_seconds)
+            )
             yield from zip(messages, request.fetch(), strict=True)

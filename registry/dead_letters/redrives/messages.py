@@ -14,7 +14,7 @@ from registry.dead_letters.content import conventions, envelopes
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, find_meaning
-from registry.dead_letters.failure_headers.hops import Hop, read_hops
+from registry.dead_letters.failure_headers.hops import Hop, count_expiries, read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
 from registry.dead_letters.redrives import skipped_envelopes
 from registry.models import DeadLetterSource, RedriveAttempt
@@ -158,6 +158,7 @@ def build_original(source: DeadLetterSource, payload: PlainPayload, origin: Orig
         partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
         exchange=origin.exchange,
         rejected_in=origin.rejected_in,
+        expiries=count_expiries(payload.headers),
     )
 
 

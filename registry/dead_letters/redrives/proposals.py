@@ -157,7 +157,7 @@ class Proposer:
     def list_options(self, question: Question) -> list[Option]:
         if question.key.startswith(targets.ORIGIN):
             return self._propose_origin(question)
-        queues = self._list_bound_queues(question) if question.cause else self.finder.list_failure_origins()
+        queues = self._list_bound_queues(question) if question.cause else self.finder.failure_origins
         likely_topic, hint = self._find_likely(question, queues)
         return [
             Option(
@@ -188,8 +188,9 @@ class Proposer:
 
     def _find_likely(self, question: Question, queues: list[str]) -> tuple[str, str]:
         """Return the topic that the failed consumer probably reads, and why."""
-        if question.cause is None and len(queues) == 1:
-            return queues[0], "It is the only queue whose dead letters the broker moves here."
+        feeders = [queue for queue in queues if queue in self.finder.failure_origins]
+        if len(feeders) == 1:
+            return feeders[0], "It is the only queue whose dead letters the broker moves here."
         if question.cause is None:
             return "", ""
         earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)

@@ -1,4 +1,4 @@
-"""Asks a destination whether the consumer that failed has acknowledged messages, and is finished with them."""
+"""Asks a destination whether the consumer that failed has taken messages."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -22,6 +22,8 @@ class ReceiptRequest:
     consumer: str
     origin: str
     messages: Sequence[SentMessage]
+    knows_wait_queues: bool
+    """Whether the redrive waits as long as the broker's settings say. Then names needn't be looked at."""
 
     def fetch(self) -> list[Receipt]:
         """Return a receipt for each message. Raises BrokerError."""
@@ -75,7 +77,7 @@ class ReceiptRequest:
         if note := self.finder.explain_other_dead_place(self.origin, self.route.name):
             return Receipt(Evidence.GONE, note)
         description = BROKERS[self.route.source.broker.kind]
-        if description.has_partitions or description.has_management_api:
+        if description.has_partitions or (description.has_management_api and not self.knows_wait_queues):
             for place in self.finder.list_retry_places(self.route.name, self.consumer):
                 if self._has_backlog(place, groups):
                     return Receipt(Evidence.UNTRACEABLE, f"Its consumer may have passed it on to {place}.")

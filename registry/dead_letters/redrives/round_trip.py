@@ -1,6 +1,7 @@
 """Checks the way of a retry before anything is sent: what the consumer receives, and where a second failure goes."""
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from django.db.models import QuerySet
@@ -22,6 +23,8 @@ from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
 
+MAX_RETRY_SECONDS = 86_400
+"""Anyone can write the count of a message's tries."""
 MAX_EXAMINED = 50
 """Each of the other messages is checked when it is sent."""
 
@@ -42,7 +45,13 @@ class RoundTrip:
     obstacles: set[str] = field(default_factory=set)
     """Why messages will be skipped, or have to wait."""
     missing_receipts: str = ""
-    """Why the broker won't tell whether the consumer has acknowledged them."""
+    """What the broker won't tell about them."""
+    has_listener: bool | None = None
+    wait_queues: set[str] = field(default_factory=set)
+    retry_seconds: int = 0
+    count_delay_s: int = 0
+    other_feeders: list[str] = field(default_factory=list)
+    """The queues whose failures the broker moves to the source, if a person chose another destination."""
     refusal: str = ""
     retry_topic: str = ""
     """A topic that only the consumer of the example reads, if the destination has other readers."""
@@ -58,6 +67,12 @@ def describe_doubt(source: DeadLetterSource, trace: RouteTrace) -> str:
         return f"{trace.change} The broker would drop a second failure: no queue would get it.".strip()
     places = ", ".join(sorted(trace.failure_places))
     return f"{trace.change} A second failure would go to {places}, and not to {source.place}.".strip()
+
+
+def sum_waits(source: DeadLetterSource, trace: RouteTrace) -> int:
+    """Return the seconds that a message spends in wait queues before its second failure reaches the source."""
+    total = sum(seconds for queue, seconds in trace.waits.items() if queue != source.place)
+    return min(round(total), MAX_RETRY_SECONDS)
 
 
 def locate_original(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> envelopes.Location | None:
@@ -93,6 +108,9 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
                 message = messages.build_original(source, opened, _find_origin(source, original, destination))
                 _examine(trip, client, letter, original, message)
                 trip.doubts.add(finder.explain_other_dead_place(letter.origin, plan.topic))
+            if trip.example:
+                with suppress(BrokerError):
+                    trip.has_listener = client.has_listener(trip.example.consumer)
     except SendingForbidden as error:
         trip.refusal = str(error)
     except BrokerBusy as error:
@@ -100,6 +118,8 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
     except BrokerError as error:
         trip.obstacles.add(f"The registry couldn't check where a second failure goes. {error}")
     trip.doubts.discard("")
+    if plan.unknown_origin and plan.audience.is_queue and plan.topic not in finder.failure_origins:
+        trip.other_feeders = finder.failure_origins
     if trip.example and plan.audience.others:
         trip.retry_topic = finder.find_retry_topic(plan.topic, trip.example.consumer)
     return trip
@@ -113,6 +133,9 @@ def _examine(
     trip.examined += 1
     trip.is_way_back_confirmed &= trace.failure_places is not None
     trip.doubts.add(describe_doubt(source, trace))
+    trip.wait_queues |= trace.waits.keys() - {source.place}
+    trip.retry_seconds = max(trip.retry_seconds, sum_waits(source, trace))
+    trip.count_delay_s = trace.count_delay_s
     if trip.example is None:
         trip.example = letter
         trip.content = contents.mask_outgoing(source, original, message)

@@ -25,7 +25,7 @@ from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
 from registry.dead_letters.redrives.recovery import expire_attempts
 from registry.dead_letters.redrives.results import decide_results, record_doubt
-from registry.dead_letters.redrives.round_trip import describe_doubt
+from registry.dead_letters.redrives.round_trip import describe_doubt, sum_waits
 from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.waves import (
@@ -223,7 +223,7 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
             continue
         try:
             client = clients[current_claim.attempt.destination or ""]
-            _record_doubt(client, current_claim)
+            _record_way_back(client, current_claim, lease.job)
             outcome = client.send(current_claim.message)
             reason = _clean_answer(outcome.reason, current_claim)
             results.append(SendResult(current_claim, _RESULT_BY_STATUS[outcome.sent], reason, outcome.position))
@@ -243,10 +243,15 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
     return results
 
 
-def _record_doubt(client: Broker, claim: Claim) -> None:
-    """A message never counts as processed if a second failure might not come back."""
-    if doubt := describe_doubt(claim.attempt.letter.source, client.trace_route(claim.message)):
+def _record_way_back(client: Broker, claim: Claim, job: RedriveJob) -> None:
+    """Record whether a second failure would come back, and how long that would take."""
+    trace = client.trace_route(claim.message)
+    if doubt := describe_doubt(job.source, trace):
         record_doubt(RedriveItem.objects.filter(pk=claim.attempt.item_id), doubt)
+    retry_seconds = sum_waits(job.source, trace)
+    if retry_seconds > job.retry_seconds:
+        job.retry_seconds = retry_seconds
+        job.save(update_fields=("retry_seconds",))
 
 
 def _clean_answer(answer: str, claim: Claim) -> str:

@@ -13,12 +13,12 @@ from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
-from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN
+from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN, QUIET_SECONDS
 from registry.services.validation import clean_remark, truncate
 from registry.support.errors import Conflict
 
 BATCH = 50
-QUIET_TIME = timedelta(seconds=10)
+QUIET_TIME = timedelta(seconds=QUIET_SECONDS)
 """How long nothing must come back before the next wave. Later failures count towards the stop limit."""
 MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
@@ -33,7 +33,7 @@ class Wait(NamedTuple):
     is_skippable: bool = False
 
 
-WAITING_FOR_CONSUMER = Wait("Waiting until the consumer has acknowledged the messages.", is_skippable=True)
+WAITING_FOR_CONSUMER = Wait("Waiting until the consumer has taken the messages.", is_skippable=True)
 WAITING_FOR_PERSON = Wait(
     "The broker can't show that the first messages were processed. Check that, then stop waiting.", is_skippable=True
 )
@@ -135,7 +135,7 @@ def _is_over(counts: dict[str, int]) -> bool:
 
 
 def _begin_wave(job: RedriveJob) -> None:
-    """Start the next wave, once the messages sent were acknowledged, have had time to fail again, and the source
+    """Start the next wave, once the messages sent were taken, have had time to fail again, and the source
     was read since.
     """
     awaited_items = _select_awaited(job)
@@ -144,7 +144,8 @@ def _begin_wave(job: RedriveJob) -> None:
     if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
         return _set_trouble(job, WAITING_FOR_PERSON)
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
-        ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.source.returns_within_seconds))
+        ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.returns_within_seconds))
+        ends_at += timedelta(seconds=job.retry_seconds)
         if ends_at > timezone.now():
             text = f"Waits until {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
             return _set_trouble(job, Wait(text, is_skippable=True))
@@ -159,7 +160,8 @@ def _begin_wave(job: RedriveJob) -> None:
 
 def find_consumer_wait(job: RedriveJob) -> Wait | None:
     """Return why the last wave waits for the consumer, or None if it doesn't."""
-    stalled_items = _select_awaited(job).filter(read_at__isnull=True, settled_at__lt=timezone.now() - MAX_STALL)
+    stalled_since = timezone.now() - MAX_STALL - timedelta(seconds=job.retry_seconds)
+    stalled_items = _select_awaited(job).filter(read_at__isnull=True, settled_at__lt=stalled_since)
     return WAITING_FOR_CONSUMER if stalled_items.exists() else None
 
 
@@ -170,7 +172,7 @@ def is_wait_skippable(job: RedriveJob) -> bool:
 
 @transaction.atomic
 def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
-    """Continue without waiting for the messages sent so far. They don't count as processed any sooner."""
+    """Continue without waiting for the messages sent so far. They don't count as taken any sooner."""
     permissions.require_redrive_controller(by)
     reason = clean_remark("why", reason, required=True)
     locked_job = jobs.lock_job(job)
@@ -183,7 +185,7 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
 
 
 def _select_awaited(job: RedriveJob) -> QuerySet[RedriveItem]:
-    """Reopening a message that wasn't acknowledged doesn't end the wait for it."""
+    """Reopening a message that wasn't taken doesn't end the wait for it."""
     items = job.items.filter(IS_AWAITED | (Q(is_reopened=True) & ~IS_TAKEN))
     return items.filter(settled_at__gt=job.wait_skipped_at) if job.wait_skipped_at else items
 

@@ -9,7 +9,7 @@ import pytest
 
 from registry.brokers import rabbitmq_receipts
 from registry.dead_letters.connecting import connections
-from registry.dead_letters.redrives import consumption
+from registry.dead_letters.redrives import consumption, results
 from registry.models import Broker, DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem
 from tests.console.browsing import text
 from tests.registry.dead_letters.brokers import on_call, servers, worlds
@@ -90,7 +90,7 @@ def test_message_keeps_its_exchange_and_key_and_some_fail_again(shop):
     assert (first.exchange, first.routing_key) == (shop.name, shop.name)
     shop.channel.basic_ack(second.delivery_tag, multiple=True)
     shop.channel.basic_reject(third.delivery_tag, requeue=False)
-    on_call.work_until_shown(shop.browser, "2 of 3 processed")
+    on_call.work_until_shown(shop.browser, "2 of 3 taken, not come back")
     assert "1 failed again" in text(on_call.open_retry(shop.browser))
 
 
@@ -118,7 +118,7 @@ def test_way_back_is_followed_through_a_policy(shop):
 
 @pytest.mark.parametrize("accident", ["queue_purge", "queue_delete"])
 def test_messages_that_vanish_between_two_checks_are_never_done(shop, monkeypatch, accident):
-    monkeypatch.setattr(consumption, "COUNT_DELAY", timedelta(seconds=1))
+    monkeypatch.setattr(results, "COUNT_DELAY", timedelta(seconds=1))
     shop.fail()
     shop.retry()
     getattr(shop.channel, accident)(shop.queue)
@@ -129,8 +129,8 @@ def test_messages_that_vanish_between_two_checks_are_never_done(shop, monkeypatc
 
 @pytest.mark.parametrize("uncounted", [0, 3])
 def test_acknowledgement_of_a_later_message_does_not_hide_a_purge(shop, monkeypatch, uncounted):
-    monkeypatch.setattr(rabbitmq_receipts, "PROMPT_TIME", timedelta(0))
-    monkeypatch.setattr(consumption, "COUNT_DELAY", timedelta(seconds=20))
+    monkeypatch.setattr(rabbitmq_receipts, "PROMPT_SECONDS", 0)
+    monkeypatch.setattr(results, "COUNT_DELAY", timedelta(seconds=20))
     shop.fail(1)
     if uncounted:
         shop.process_delayed(uncounted)
@@ -150,7 +150,7 @@ def test_hung_consumer_holds_back_the_next_wave_until_it_acknowledges(shop):
     assert shop.receive() == []
     shop.channel.basic_ack(delivery.delivery_tag)
     on_call.work_until(lambda: RedriveItem.objects.filter(state="sent").count() == 11)
-    assert "1 of 60 processed" in text(on_call.open_retry(shop.browser))
+    assert "1 of 60 taken, not come back" in text(on_call.open_retry(shop.browser))
 
 
 def test_without_the_management_api_the_result_is_unknown(shop):
@@ -173,7 +173,7 @@ def test_user_with_few_rights_is_told_what_is_missing(shop):
     shop.manage(f"permissions/%2F/{shop.name}", rights | {"write": "^amq\\.default$"})
     shop.retry()
     shop.channel.basic_ack(shop.receive()[-1].delivery_tag, multiple=True)
-    on_call.work_until_shown(shop.browser, "3 of 3 processed")
+    on_call.work_until_shown(shop.browser, "3 of 3 taken, not come back")
 
 
 def test_memory_alarm_causes_a_wait_that_is_named(founder, tmp_path):
