@@ -116,7 +116,9 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "may_resume": may_redrive and job.state == RedriveJob.State.PAUSED,
         "may_cancel": not is_over and (may_redrive or may_second),
     }
+    may_answer = allowed["may_resume"] or allowed["may_skip_wait"]
     return allowed | {
+        "has_answers": bool(job.question) and may_answer and request.GET.get("actions") != "all",
         "job": job,
         "source": job.source,
         "progress": progress,
@@ -170,4 +172,5 @@ def _build_error_context(refusal: Refusal, status_context: Mapping[str, Any]) ->
         "wrong": field if isinstance(error, Invalid) else None,
         "has_field": has_field,
         "refreshes": False,
+        "has_answers": False,
     }

@@ -7,7 +7,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django.contrib.auth.views import redirect_to_login
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
@@ -42,7 +42,13 @@ MAX_RECENT = 5
 MAX_NOTICES = 100
 STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
-REQUEST_KINDS = ("review.opened", "review.reminded", "revision.review_due", "reorganisation.requested")
+REQUEST_KINDS = (
+    "review.opened",
+    "review.reminded",
+    "revision.review_due",
+    "reorganisation.requested",
+    "redrive.needs_person",
+)
 """Notices that only announce a task. They are no news, also after it is done."""
 STEP_KINDS = (
     "thread.moved",
@@ -149,7 +155,7 @@ def _is_cut(waiting: dict[str, PendingRows]) -> bool:
 def _load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, PendingRows]:
     return {
         "to_sign": _load_reviews_to_sign(by),
-        "to_second": _load_redrives_to_approve(by, granted),
+        "redrives": _load_waiting_redrives(by, granted),
         "to_answer": _load_first(Thread.objects.waiting_for(by), "path", "revision__state", *REVISION_FIELDS)
         if present.has_threads
         else NO_ROWS,
@@ -170,7 +176,7 @@ def _list_tasks(
         ),
         *_build_signature_tasks(waiting["to_sign"].rows),
         *(change_set_tasks.build_tasks(by) if present.has_change_sets else ()),
-        *_build_redrive_tasks(waiting["to_second"].rows),
+        *_build_redrive_tasks(waiting["redrives"].rows),
         *(
             _build_override_tasks(by, works_alone=works_alone)
             if granted & {"override_settings", "approve_revision"}
@@ -272,15 +278,19 @@ def _load_reviews_to_sign(by: Person) -> PendingRows:
     return _truncate(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True)[: MAX_ROWS + 1])
 
 
-def _load_redrives_to_approve(by: Person, granted: frozenset[str]) -> PendingRows:
-    """Return the redrives that `permissions.may_second` lets this user approve."""
+def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> PendingRows:
+    """Return the redrives that `permissions.may_second` lets this user approve, and their own that ask something."""
     if not granted & {"redrive_letters", "approve_revision"}:
         return NO_ROWS
-    jobs = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
+    needs_approval = Q(state=RedriveJob.State.AWAITING_APPROVAL) & ~Q(requested_by=by)
+    needs_answer = Q(requested_by=by, is_report_due=True) & ~Q(question="")
+    jobs = RedriveJob.objects.filter(needs_approval | needs_answer)
     source_fields = ("source__integration__name", "source__team__name", "source__broker__environment__name")
     return _load_first(
         jobs.order_by("requested_at", "id"),
         "total",
+        "question",
+        "source__place",
         "reason",
         "requested_at",
         *source_fields,
@@ -316,16 +326,19 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
 
 def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
     for job in jobs:
+        urgency, text, action = DUE, f"{job.requested_by.name}: {job.reason}", "Approve"
+        if job.question:
+            urgency, text, action = LATE, f"{job.source.place}: {job.get_question_display()}", "Decide"
         yield ActionRow(
-            DUE,
+            urgency,
             job.requested_at,
             "requested",
             "up",
             f"Redrive {format_count(job.total, 'message')} of {job.source.owner.name}",
             job.source.broker.environment.name,
-            f"{job.requested_by.name}: {job.reason}",
+            text,
             reverse("redrive", args=[job.pk]),
-            "Approve",
+            action,
         )
 
 

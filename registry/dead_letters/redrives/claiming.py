@@ -124,7 +124,10 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute
     job.trouble = lease.slowdown_reason
     job.is_trouble_skippable = False
-    job.save(update_fields=("next_send_at", "trouble", "is_trouble_skippable"))
+    # While the broker fails, each try would otherwise raise the same question anew.
+    if not job.setbacks:
+        job.question = ""
+    job.save(update_fields=("next_send_at", "trouble", "is_trouble_skippable", "question"))
     return [
         Claim(
             attempt,

@@ -179,7 +179,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
     _require_state(locked_job, State.DRAFT)
     if refusal := find_refusal(load_routes(locked_job)):
         raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
-    _set_state(locked_job, State.SELECTING, started_at=timezone.now())
+    _set_state(locked_job, State.SELECTING, started_at=timezone.now(), is_report_due=True)
     event_data = {
         "selector": locked_job.selector,
         "reason": locked_job.reason,
@@ -229,6 +229,7 @@ def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
         locked_job,
         _get_resume_state(locked_job),
         paused_because="",
+        question="",
         resumed_at=timezone.now(),
         setbacks=0,
         next_send_at=None,
@@ -277,7 +278,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
         at=now,
     )
     count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
-    _set_state(locked_job, State.CANCELLED, ended_at=now, trouble="", paused_because="")
+    _set_state(locked_job, State.CANCELLED, ended_at=now, trouble="", paused_because="", question="")
     record_event("redrive.cancelled", locked_job, by=by, why=reason, given_back=count)
     return locked_job
 
@@ -319,7 +320,8 @@ PROGRESS_FILTERS = {
 
 def halt(job: RedriveJob, reason: str, *, by: Person | None) -> None:
     """Pause a redrive whose row is locked. `by` is None if it paused itself."""
-    _set_state(job, State.PAUSED, paused_because=reason[:500], trouble="")
+    question = "" if by else RedriveJob.Question.PAUSED
+    _set_state(job, State.PAUSED, paused_because=reason[:500], trouble="", question=question, is_question_new=True)
     record_event("redrive.paused", job, by=by, why=reason)
 
 

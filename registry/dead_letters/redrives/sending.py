@@ -19,7 +19,7 @@ from registry.dead_letters import guarantees, restore_detection
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
 from registry.dead_letters.content.source_schemas import bind_mask
-from registry.dead_letters.redrives import watching
+from registry.dead_letters.redrives import reports, watching
 from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
@@ -29,9 +29,9 @@ from registry.dead_letters.redrives.round_trip import describe_doubt, sum_waits
 from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.waves import (
-    WAITING_FOR_READ,
     Wait,
     advance_when_idle,
+    build_read_wait,
     find_consumer_wait,
     find_stop_reason,
     has_work,
@@ -58,10 +58,11 @@ JobState = RedriveJob.State
 
 
 def update_results() -> None:
-    """Mark attempts without a result as unknown, and decide about sent messages. Needs no broker."""
+    """Mark attempts without a result as unknown, decide about sent messages, and report. Needs no broker."""
     restore_detection.pause_if_restored()
     expire_attempts()
     decide_results()
+    reports.send_due()
 
 
 def list_due_brokers() -> list[int]:
@@ -180,7 +181,7 @@ def _find_wait(job: RedriveJob, routes: list[Route]) -> Wait | None:
             return Wait(f"Waiting for the circuit breaker. {breaker}")
     if job.state != JobState.RUNNING:
         return None
-    return find_consumer_wait(job) if was_read(job, timezone.now() - MAX_UNREAD) else WAITING_FOR_READ
+    return find_consumer_wait(job) if was_read(job, timezone.now() - MAX_UNREAD) else build_read_wait(job)
 
 
 def _compute_share(job: RedriveJob, route: Route) -> RateShare | None:

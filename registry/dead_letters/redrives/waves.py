@@ -20,8 +20,11 @@ from registry.support.errors import Conflict
 BATCH = 50
 QUIET_TIME = timedelta(seconds=QUIET_SECONDS)
 """How long nothing must come back before the next wave. Later failures count towards the stop limit."""
+MIN_PATIENCE = timedelta(seconds=45)
 MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
+MAX_SILENT_SETBACKS = 6
+"""After so many failures to reach the broker, which take a minute, the requester is told."""
 MAX_STALL = timedelta(minutes=5)
 """How long the last wave continues while a message that it sent is unread."""
 
@@ -31,11 +34,14 @@ class Wait(NamedTuple):
 
     text: str
     is_skippable: bool = False
+    question: str = ""
+    """A `RedriveJob.Question`, if it probably won't end without a person."""
 
 
+Question = RedriveJob.Question
 WAITING_FOR_CONSUMER = Wait("Waiting until the consumer has taken the messages.", is_skippable=True)
 WAITING_FOR_PERSON = Wait(
-    "The broker can't show that the first messages were processed. Check that, then stop waiting.", is_skippable=True
+    "Waiting for a person to check the consumer's log.", is_skippable=True, question=Question.NOT_KNOWN
 )
 WAITING_FOR_READ = Wait("Waiting until the source's dead letters are read.")
 LetterState = DeadLetter.State
@@ -120,7 +126,9 @@ def advance_when_idle(lease: Lease) -> int:
         _begin_wave(job)
     elif counts.get(ItemState.UNCERTAIN):
         uncertain = format_count(counts[ItemState.UNCERTAIN], "message was", "messages were")
-        _set_trouble(job, Wait(f"Needs a decision: it is unknown whether {uncertain} delivered."))
+        _set_trouble(
+            job, Wait(f"Needs a decision: it is unknown whether {uncertain} delivered.", question=Question.UNCERTAIN)
+        )
     elif counts.get(ItemState.WAITING):
         _set_trouble(job, Wait("Waiting for older messages with the same keys."))
     return 0
@@ -140,9 +148,7 @@ def _begin_wave(job: RedriveJob) -> None:
     """
     awaited_items = _select_awaited(job)
     if awaited_items.filter(read_at__isnull=True).exists():
-        return _set_trouble(job, WAITING_FOR_CONSUMER)
-    if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
-        return _set_trouble(job, WAITING_FOR_PERSON)
+        return _set_trouble(job, _build_consumer_wait(job))
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
         ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.returns_within_seconds))
         ends_at += timedelta(seconds=job.retry_seconds)
@@ -150,19 +156,36 @@ def _begin_wave(job: RedriveJob) -> None:
             text = f"Waits until {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
             return _set_trouble(job, Wait(text, is_skippable=True))
         if not was_read(job, ends_at):
-            return _set_trouble(job, WAITING_FOR_READ)
+            return _set_trouble(job, build_read_wait(job))
+    if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
+        return _set_trouble(job, WAITING_FOR_PERSON)
     job.wave += 1
     job.state = jobs.get_sending_state(job)
-    job.trouble = ""
-    job.save(update_fields=("wave", "state", "trouble"))
-    return None
+    job.save(update_fields=("wave", "state"))
+    return _set_trouble(job, Wait(""))
+
+
+def _build_consumer_wait(job: RedriveJob) -> Wait:
+    """A consumer that is only slow needs no person."""
+    patience = min(MAX_STALL + timedelta(seconds=job.retry_seconds), timedelta(seconds=job.returns_within_seconds))
+    since = timezone.now() - max(patience, MIN_PATIENCE)
+    has_old_items = _select_awaited(job).filter(read_at=None, settled_at__lt=since).exists()
+    if has_old_items and not job.items.filter(read_at__gt=since).exists():
+        return WAITING_FOR_CONSUMER._replace(question=Question.NOT_TAKEN)
+    return WAITING_FOR_CONSUMER
+
+
+def build_read_wait(job: RedriveJob) -> Wait:
+    if was_read(job, timezone.now() - MAX_STALL):
+        return WAITING_FOR_READ
+    return WAITING_FOR_READ._replace(question=Question.BLOCKED)
 
 
 def find_consumer_wait(job: RedriveJob) -> Wait | None:
     """Return why the last wave waits for the consumer, or None if it doesn't."""
     stalled_since = timezone.now() - MAX_STALL - timedelta(seconds=job.retry_seconds)
     stalled_items = _select_awaited(job).filter(read_at__isnull=True, settled_at__lt=stalled_since)
-    return WAITING_FOR_CONSUMER if stalled_items.exists() else None
+    return _build_consumer_wait(job) if stalled_items.exists() else None
 
 
 def is_wait_skippable(job: RedriveJob) -> bool:
@@ -180,8 +203,8 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
         raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
     jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
     locked_job.wait_skipped_at = timezone.now()
-    locked_job.trouble = ""
-    locked_job.save(update_fields=("wait_skipped_at", "trouble"))
+    locked_job.save(update_fields=("wait_skipped_at",))
+    _set_trouble(locked_job, Wait(""))
 
 
 def _select_awaited(job: RedriveJob) -> QuerySet[RedriveItem]:
@@ -200,14 +223,17 @@ def _finish(job: RedriveJob, counts: dict[str, int]) -> None:
     job.ended_at = timezone.now()
     job.trouble = skipped_envelopes.describe(job.skipped_envelopes)
     job.version = job.version + 1
-    job.save(update_fields=("state", "ended_at", "trouble", "version"))
+    job.question = ""
+    job.save(update_fields=("state", "ended_at", "trouble", "question", "version"))
     jobs.record_event("redrive.finished", job, by=None, counts=counts)
 
 
 def _set_trouble(job: RedriveJob, wait: Wait) -> None:
     job.trouble = wait.text[:500]
     job.is_trouble_skippable = wait.is_skippable
-    job.save(update_fields=("trouble", "is_trouble_skippable"))
+    job.is_question_new |= wait.question != job.question
+    job.question = wait.question
+    job.save(update_fields=("trouble", "is_trouble_skippable", "question", "is_question_new"))
 
 
 @transaction.atomic
@@ -239,6 +265,8 @@ def postpone_without_lease(job_pk: int, problem: str) -> None:
 def _back_off(job: RedriveJob, problem: str) -> None:
     job.setbacks = min(job.setbacks + 1, 1_000)
     job.next_send_at = timezone.now() + min(MAX_BACKOFF, timedelta(seconds=2 ** min(job.setbacks, 10)))
-    job.trouble = truncate(problem, 500)
-    job.is_trouble_skippable = False
-    job.save(update_fields=("setbacks", "next_send_at", "trouble", "is_trouble_skippable"))
+    job.save(update_fields=("setbacks", "next_send_at"))
+    wait = Wait(truncate(problem, 500))
+    if job.setbacks >= MAX_SILENT_SETBACKS:
+        wait = wait._replace(question=Question.BLOCKED)
+    _set_trouble(job, wait)

@@ -68,6 +68,10 @@ def build_message(event: Event, integration: Integration | None) -> Message:
     title = (f"{integration.name}: " if integration else "") + event_names.LABELS[event.kind]
     version_or_environment = event.subject.split("/")[2:3]
     lines = [" · ".join([f"By {event.actor_name}", *version_or_environment])]
+    if event.kind.startswith("redrive.") and {"source", "topic"} <= event.details.keys():
+        lines.append(f"From {event.details['source']} to {event.details['topic']}")
+        if summary := event.details.get("summary"):
+            lines.append(summary)
     note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")
     # Notes on dead letters can quote messages, which not everyone in a channel may read.
     if note and not event.kind.startswith("letter."):
@@ -77,11 +81,11 @@ def build_message(event: Event, integration: Integration | None) -> Message:
 
 
 def _choose_link(event: Event, integration: Integration | None) -> tuple[str, str]:
-    if integration is None:
-        return "Open the registry", "/"
     if (match := re.search(r"/source/\d+/(redrive|letter)/(\d+)$", event.subject)) and not event.kind.endswith(
         ".deleted"
     ):
         return "View redrive" if match[1] == "redrive" else "View message", build_path(match[1], match[2])
+    if integration is None:
+        return "Open the registry", "/"
     page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))
     return ACTIONS.get(event.kind, action), build_path(page, integration.slug)

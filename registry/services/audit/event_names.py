@@ -95,6 +95,8 @@ LABELS: dict[str, str] = {
     "redrive.resumed": "Redrive resumed",
     "redrive.cancelled": "Redrive cancelled",
     "redrive.finished": "Redrive finished",
+    "redrive.needs_person": "Redrive needs a person",
+    "redrive.concluded": "Result of a redrive",
     "redrive.deleted": "Old redrive deleted",
     "letter.deleted": "Old dead letters deleted",
     "audit.archived": "Old events archived",

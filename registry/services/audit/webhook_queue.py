@@ -16,6 +16,7 @@ TASK = "registry.tasks.deliver_webhooks"
 SOURCE = "/registry"
 TYPE_PREFIX = "registry."
 """The prefix that makes an event kind such as `review.signed` a CloudEvents type."""
+REDRIVE_REPORTS = ("redrive.needs_person", "redrive.concluded")
 KINDS: dict[str, str] = {
     kind: event_names.LABELS[kind]
     for kind in (
@@ -59,6 +60,7 @@ KINDS: dict[str, str] = {
         "redrive.resumed",
         "redrive.cancelled",
         "redrive.finished",
+        *REDRIVE_REPORTS,
         "source.defined",
         "source.changed",
         "source.deleted",
@@ -96,6 +98,8 @@ def queue_deliveries(event: Event, integration: Integration | None) -> None:
     webhooks = list(Webhook.objects.filter(is_active=True, kinds__contains=[event.kind]))
     if any(webhook.team for webhook in webhooks):
         teams = _find_teams(integration)
+        if event.kind in REDRIVE_REPORTS and integration is None:
+            teams = {event.subject.split("/")[1]}
         webhooks = [webhook for webhook in webhooks if not webhook.team or webhook.team in teams]
     if not webhooks:
         return

@@ -30,6 +30,7 @@ from registry.models import (
     PendingComment,
     PendingPromotion,
     Person,
+    RedriveJob,
     Release,
     Reorganisation,
     Review,
@@ -512,6 +513,12 @@ def notify_reorganisation_declined(row: Reorganisation, *, by: Person) -> None:
 def notify_reorganised(row: Reorganisation, person: Person, lines: list[str], page: str) -> None:
     text = "\n\n".join([f"{row.requested_by.name} made this change. Approved versions stay valid.", *lines])
     _notify([person], "reorganisation.done", f"Done: {row.title}", text, page)
+
+
+def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
+    source = job.source
+    text = f"{summary}\n\nFrom {source.place} to {', '.join(job.topics)}, in {source.broker.environment.name}."
+    _notify([job.requested_by], kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
 
 
 def notify_webhook_disabled(webhook: Webhook) -> None:

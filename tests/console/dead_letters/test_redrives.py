@@ -501,12 +501,12 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse
     both = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *both, by=ops_on_call))
     client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
-    assert "Stop waiting" not in text(client.get(address))
+    assert "Send the next batch now" not in text(client.get(address))
     simulate_lost_send(job, both[0])
     client.post(address, {"act": "arrived", "letter": both[0].pk, "note": "It is in the topic"})
     redriving.release_lease(job)
     sending.advance(job.pk)
-    assert "Stop waiting" in text(client.get(address))
+    assert "Send the next batch now" in text(client.get(address))
     assert client.post(address, {"act": "skip_wait", "note": ""}).status_code == 400
     page = client.post(address, {"act": "skip_wait", "note": "It is in their log"}, follow=True)
     assert "It continues without waiting" in text(page)
