@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from registry.brokers import Headers
 from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, masking, spellings
+from registry.dead_letters.content import conventions, flat_entries, masking, spellings
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, ERROR_WORD, find_meaning
 from registry.dead_letters.decoding import DecodedPayload
@@ -82,6 +82,9 @@ def guess_location(source: DeadLetterSource, payload: PlainPayload) -> Location 
     other_names = [name for name, meaning in meanings.items() if not meaning]
     if len(other_names) == 1 or "origin_header" in meanings.values():
         candidates += other_names
+    if flat_entries.list_fields(source, payload):
+        # Fields such as `data` and `payload` are the entry's own.
+        candidates = [name for name in candidates if "orig" in name.lower()]
     for name in sorted(candidates, key=lambda name: "orig" not in name.lower()):
         is_surely_message = bool(meanings[name]) and ("orig" in name.lower() or "origin_header" in meanings.values())
         if location := _locate_body(name, fields[name], may_be_text=is_surely_message):

@@ -24,8 +24,15 @@ _PATTERNS = {
 }
 _MEANINGS = {meaning: re.compile(f"{_PREFIX}(?:{pattern})") for meaning, pattern in _PATTERNS.items()}
 ERROR_MEANINGS = frozenset({"error_message_header", "error_class_header", "stack_header"})
+FAILURE_MEANINGS = ERROR_MEANINGS | {
+    "origin_header",
+    "consumer_header",
+    "attempts_header",
+    "failed_at_header",
+    "position",
+}
 ERROR_WORD = re.compile(b"err|exception|fail|cause|reason|stack|traceback", re.IGNORECASE)
-"""Each name with one of these meanings contains such a word."""
+"""Each name of an error contains such a word."""
 MAX_LENGTH = 100
 
 

@@ -15,7 +15,7 @@ from registry.dead_letters.content import payloads
 from registry.dead_letters.content.envelopes import UnsendableEnvelope
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mask
-from registry.dead_letters.origins import Destination, Origin, send_to
+from registry.dead_letters.origins import Destination, Origin
 from registry.dead_letters.redrives import messages, skipped_envelopes, targets
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
@@ -291,7 +291,7 @@ def _decrypt_content(item: RedriveItem, cipher: SourceCipher, schemas: SourceSch
     origin = messages.find_origin(source, original)
     if origin.conflict is None and (choice := targets.get_choice(item.letter, job.choices)):
         destination = Destination(source.broker.kind, choice, job.topics.get(choice, ""), source.place)
-        origin = send_to(messages.find_hops(source, original), destination, conflict="")
+        origin = messages.send_to_choice(source, original, destination)
     topic = origin.destination.topic if origin.destination else source.topic
     if origin.conflict != "":
         conflict = origin.conflict and bind_mask(source, original).redact(origin.conflict)

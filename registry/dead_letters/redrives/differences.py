@@ -1,8 +1,11 @@
 """Names what differs between a message as the broker had it and as a redrive sends it. Pure functions."""
 
+from collections.abc import Iterator
+
 from registry.brokers import BROKERS
 from registry.brokers.description import Difference, Resend
 from registry.dead_letters import failure_headers
+from registry.dead_letters.content import flat_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.redrives.messages import reset_retries
@@ -37,12 +40,25 @@ def describe_differences(source: DeadLetterSource, payload: PlainPayload, origin
     )
     lost_headers = failure_headers.list_lost_headers(payload.headers, kind, source.removed_headers)
     changes = [Difference("{header} is removed.", name) for name in lost_headers]
+    changes += _list_field_changes(source, payload)
     if reset_retries(payload) != payload:
         changes.append(Difference("The task's count of retries is set to 0."))
     texts = list(dict.fromkeys(map(_format_difference, (*changes, *BROKERS[kind].list_differences(resend)))))
     if len(texts) > MAX_DIFFERENCES:
         return [*texts[:MAX_DIFFERENCES], "Further headers are removed or changed."]
     return texts
+
+
+def _list_field_changes(source: DeadLetterSource, payload: PlainPayload) -> Iterator[Difference]:
+    names = [name for name, _ in flat_entries.list_fields(source, payload)]
+    original_name = source.original_message_field.removeprefix("$.").partition(".")[0]
+    if original_name in names:
+        yield Difference("Only the content of {name} is sent, and not under that name.", original_name)
+        removed_names = [name for name in names if name != original_name]
+    else:
+        removed_names = flat_entries.list_failure_names(source, payload)
+    for name in removed_names:
+        yield Difference("The field {name} is removed.", name)
 
 
 def _format_difference(difference: Difference) -> str:

@@ -10,12 +10,13 @@ from dataclasses import replace
 
 from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage, get_header
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, envelopes
+from registry.dead_letters.content import conventions, envelopes, flat_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
-from registry.dead_letters.content.usual_names import ERROR_MEANINGS, find_meaning
-from registry.dead_letters.failure_headers.hops import Hop, count_expiries, read_hops
-from registry.dead_letters.origins import Destination, Origin, choose_destination
+from registry.dead_letters.content.usual_names import FAILURE_MEANINGS, find_meaning
+from registry.dead_letters.failure_headers.base import clean_text, parse_count
+from registry.dead_letters.failure_headers.hops import count_expiries, read_hops
+from registry.dead_letters.origins import Destination, Origin, choose_destination, send_to
 from registry.dead_letters.redrives import skipped_envelopes
 from registry.models import DeadLetterSource, RedriveAttempt
 from registry.support import exact_json
@@ -27,13 +28,6 @@ ATTEMPT_NUMBERS = range(10**14, 10**15)
 """The range of attempt numbers: too large to guess, and short enough for the SDKs and for exact representation as a
 float.
 """
-FAILURE_MEANINGS = ERROR_MEANINGS | {
-    "origin_header",
-    "consumer_header",
-    "attempts_header",
-    "failed_at_header",
-    "position",
-}
 
 
 def generate_attempt_number() -> int:
@@ -43,20 +37,43 @@ def generate_attempt_number() -> int:
     return secrets.choice(ATTEMPT_NUMBERS)
 
 
-def find_hops(source: DeadLetterSource, payload: PlainPayload) -> list[Hop]:
-    return read_hops(_read_failure_headers(source, payload), source.broker.kind, source.origin_header)
+def send_to_choice(source: DeadLetterSource, payload: PlainPayload, destination: Destination) -> Origin:
+    """Return the origin of a message whose destination a person has chosen."""
+    hops = read_hops(_read_failure_headers(source, payload), source.broker.kind, source.origin_header)
+    return _add_partition(source, payload, send_to(hops, destination, conflict=""))
+
+
+def _add_partition(source: DeadLetterSource, payload: PlainPayload, origin: Origin) -> Origin:
+    """Read a hand-written header such as original_partition, unless it is about another topic."""
+    if origin.partition is not None or not BROKERS[source.broker.kind].has_partitions:
+        return origin
+    fields = dict(payload.headers)
+    if source.original_message_field and isinstance(envelope := conventions.parse_fields(payload.body), dict):
+        fields = envelope | fields
+    topics, partitions = set(), set()
+    for name, field in fields.items():
+        if name == source.origin_header or find_meaning(name) == "origin_header":
+            topics.add(clean_text(field))
+        elif find_meaning(name) == "position" and name.lower().endswith("partition"):
+            partitions.add(parse_count(field))
+    own_topics = {source.topic}
+    if origin.destination:
+        own_topics = {origin.destination.topic, origin.destination.origin}
+    elif not source.topic:
+        own_topics = topics
+    if len(partitions) != 1 or not topics or not topics <= own_topics:
+        return origin
+    return replace(origin, partition=partitions.pop())
 
 
 def _read_failure_headers(source: DeadLetterSource, payload: PlainPayload) -> Headers:
-    kind = source.broker.kind
     headers = payload.headers
     if source.origin_header or source.consumer_header:
         headers = conventions.add_fields(source, SourceSchemas(source).decode(payload))
-    if BROKERS[kind].has_headers_in_body(source.place_kind, headers):
-        # The fields about the failure are part of the body.
-        with suppress(ValueError, RecursionError):
-            members = exact_json.split_object(payload.body.decode())
-            headers += tuple((name, exact_json.parse_at(value, 0)) for name, value in members)
+    with suppress(ValueError, RecursionError):
+        headers += tuple(
+            (name, exact_json.parse_at(text, 0)) for name, text in flat_entries.list_fields(source, payload)
+        )
     return headers
 
 
@@ -73,7 +90,9 @@ def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
     hops = read_hops(headers, kind, source.origin_header)
     origin = choose_destination(hops, consumer, default, others)
     # Without a destination, its partition is still known for the one that a retry proposes.
-    return replace(origin, partition=hops[0].partition) if origin.conflict and hops else origin
+    if origin.conflict and hops:
+        origin = replace(origin, partition=hops[0].partition)
+    return _add_partition(source, payload, origin)
 
 
 def get_destination_name(source: DeadLetterSource, origin: Origin) -> str:
@@ -116,6 +135,8 @@ def open_envelope(payload: PlainPayload, schemas: SourceSchemas, *, sends_envelo
         if source.original_message_field:
             problem = f"No original message was found in its field {source.original_message_field}."
         raise envelopes.UnsendableEnvelope(problem, skipped_envelopes.FIX)
+    if not sends_envelopes:
+        payload = replace(payload, body=flat_entries.remove_failure(source, payload))
     return replace(payload, key=envelopes.read_key(source, decoded))
 
 

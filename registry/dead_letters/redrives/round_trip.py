@@ -16,7 +16,7 @@ from registry.dead_letters.content import contents, envelopes, payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mask
-from registry.dead_letters.origins import Destination, Origin, send_to
+from registry.dead_letters.origins import Destination, Origin
 from registry.dead_letters.redrives import messages
 from registry.dead_letters.redrives.plan import Plan
 from registry.models import DeadLetter, DeadLetterSource, Payload
@@ -146,7 +146,7 @@ def _find_origin(source: DeadLetterSource, original: PlainPayload, destination: 
     origin = messages.find_origin(source, original)
     if origin.conflict == "":
         return origin
-    return send_to(messages.find_hops(source, original), destination, conflict="")
+    return messages.send_to_choice(source, original, destination)
 
 
 def _load_newest(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> Iterator[tuple[DeadLetter, PlainPayload]]:
