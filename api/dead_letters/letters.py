@@ -197,7 +197,7 @@ class RedriveList(Endpoint):
         body = bodies.parse_body(request, shapes.NewRedrive)
         criteria = body.model_dump(
             mode="json",
-            include={"letters", "group", "facts", *SELECTOR_FIELDS},
+            include={"letters", "group", "facts", "limit", *SELECTOR_FIELDS},
             exclude_none=True,
             exclude_defaults=True,
         )

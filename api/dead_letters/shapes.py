@@ -215,6 +215,8 @@ class NewRedrive(Shape):
     """Messages that failed at or after this time."""
     until: datetime | None = None
     """Messages that failed at or before this time."""
+    limit: Key | None = None
+    """Only so many of these messages, the oldest first."""
     reason: Reason
     """Why the messages are redriven."""
     override_reason: Reason = ""

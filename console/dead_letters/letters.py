@@ -32,6 +32,7 @@ from registry.access import permissions
 from registry.dead_letters import actions, edits, trends
 from registry.dead_letters.collection import first_look, reading_modes
 from registry.dead_letters.content import content_search
+from registry.dead_letters.content.excerpts import load_excerpts
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.design.record.findings import Problem
@@ -224,6 +225,7 @@ def _render_list(
         "group": group,
         "problems": listing.problems,
         "page": listing.page,
+        "excerpts": load_excerpts(letter_source, listing.page.rows),
         "search": listing.search,
         "unindexed_count": listing.unindexed_count,
         "max_counted": MAX_COUNTED,

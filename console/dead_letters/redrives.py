@@ -17,6 +17,7 @@ from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.dead_letters.content.excerpts import load_excerpts
 from registry.dead_letters.redrives import jobs, results, waves
 from registry.models import (
     Person,
@@ -107,6 +108,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     page = paginate(items, order="position", cursor=read_cursor(request.GET), size=ITEMS_PER_PAGE)
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
     may_redrive = permissions.may_redrive(by)
+    may_read = may_redrive or permissions.may_read_messages(by, job.source_id)
     may_second = not is_over and permissions.may_approve_redrive(by, job)
     allowed = {
         "may_start": may_redrive and job.state == RedriveJob.State.DRAFT and by.pk == job.requested_by_id,
@@ -130,7 +132,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "refreshes": not is_over or bool(progress.awaited or progress.result_unknown),
         "may_act": any(allowed.values()),
         "may_settle": may_redrive,
-        "may_read": may_redrive or permissions.may_read_messages(by, job.source_id),
+        "may_read": may_read,
+        "excerpts": load_excerpts(job.source, [item.letter for item in page.rows]) if may_read else {},
         "note_label": _get_note_label(allowed),
         "how": SETTLE_LABEL,
         "seconds": jobs.select_approvers(job)[:MAX_NAMES] if awaits_approval else [],

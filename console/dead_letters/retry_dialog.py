@@ -1,5 +1,6 @@
 """The dialog that shows where the selected messages go and who else gets them, and sends them."""
 
+from dataclasses import replace
 from http import HTTPStatus
 from typing import Any
 from uuid import uuid4
@@ -20,7 +21,9 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.brokers import BROKERS
 from registry.dead_letters import edits
+from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import jobs, proposals, round_trip, skipped_envelopes, targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
 from registry.dead_letters.redrives.proposals import Option, Question
@@ -31,7 +34,7 @@ from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Perso
 from registry.support.errors import DomainError
 
 MAX_NAMES = 6
-FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent")
+FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent", "limit")
 NO_REASON = "Redriven without a reason"
 
 
@@ -43,11 +46,12 @@ class RetryForm(ActionForm):
     reason = LineField()
     override_reason = LineField()
     rate_per_minute = LineField()
+    limit = LineField()
     stop_percent = TextField(default="10")
     sends_envelopes = FlagField()
 
     def clean(self) -> FormData:
-        return self.cleaned_data | {"answers": self.collect_prefixed("to:")}
+        return self.cleaned_data | {"answers": self.collect_prefixed("to:"), "groups": self.collect_prefixed("group:")}
 
 
 @never_cache
@@ -69,11 +73,13 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
     letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
     permissions.require_redriver(by)
     selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
+    selector = replace(selector, limit=parse_rate(typed["limit"]) or None)
     if started_job := _find_started(letter_source, typed, by):
         return redirect("redrive", started_job.pk)
     letters = selector.select(letter_source).of_state(DeadLetter.State.OPEN).order_by()
     may_accept = permissions.may_manage_sources(by, letter_source.owner)
-    questions = proposals.list_questions(letter_source, letters)
+    is_content_gone = round_trip.is_content_gone(letter_source, letters)
+    questions = [] if is_content_gone else proposals.list_questions(letter_source, letters)
     _answer(questions, request, typed, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
     rate = parse_rate(typed["rate_per_minute"])
@@ -101,6 +107,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
     status: int = HTTPStatus.OK
     if sends:
         try:
+            Selector.read({"limit": parse_rate(typed["limit"])})
             _require_as_seen(plans, questions, seen, typed)
             _require_sound_trips(trips, typed)
             return redirect("redrive", _start(letter_source, selector, ready_plans, questions, typed, by).pk)
@@ -112,6 +119,9 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "plan": plan,
         "plans": plans,
         "trips": trips,
+        **_describe_outlook(letter_source, plan, trips, sending),
+        "is_content_gone": is_content_gone,
+        "groups": _choose_groups(letter_source, ready_plans, typed),
         "envelope": round_trip.locate_original(letter_source, letters),
         "skipped_envelopes": sum(part.skipped_envelopes for part in plans),
         "questions": questions,
@@ -135,6 +145,32 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "other_problems": [problem for problem in problems if problem.path not in FORM_FIELDS],
     }
     return render(request, "console/dead_letters/redrives/new.html", context, status=status)
+
+
+def _describe_outlook(
+    source: DeadLetterSource, plan: Plan, trips: dict[str, round_trip.RoundTrip], sending: int
+) -> dict[str, Any]:
+    retry_seconds = max((trip.retry_seconds for trip in trips.values()), default=0)
+    return {
+        "expected_seconds": round_trip.estimate_seconds(plan, trips.values(), sending),
+        "result_seconds": RedriveJob(source=source, retry_seconds=retry_seconds).returns_within_seconds,
+        "blind_spot": BROKERS[source.broker.kind].blind_spot,
+    }
+
+
+def _choose_groups(source: DeadLetterSource, plans: list[Plan], typed: FormData) -> dict[str, str]:
+    """Return the answer for each topic with several groups, of which the messages name none. The last one is kept."""
+    groups = {}
+    for plan in plans:
+        names = [reader.name for reader in plan.audience.others]
+        if len(names) < 2 or not plan.audience.unknown_consumer or plan.topic_kind == places.EXCHANGE:
+            continue
+        earlier_jobs = source.redrives.filter(consumer_groups__has_key=plan.topic)
+        answers = (earlier_jobs.values_list("consumer_groups", flat=True).first() or {}) | typed["groups"]
+        groups[plan.topic] = ""
+        if answers.get(plan.topic) in names:
+            groups[plan.topic] = answers[plan.topic]
+    return groups
 
 
 def get_dialog_url(request: PageRequest) -> str:
@@ -171,7 +207,8 @@ def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, ty
     if not ready_plans:
         is_open = any(not question.answer for question in questions) and not any(plan.sending for plan in plans)
         raise DomainError("Nothing was sent.", "Choose where the messages go." if is_open else "See below why.")
-    if typed["seen"] != seen:
+    is_narrowed = bool(typed["limit"]) and seen < (typed["seen"] or 0)
+    if typed["seen"] != seen and not is_narrowed:
         sending = sum(plan.sending for plan in ready_plans)
         raise DomainError(f"The plan has changed: it now sends {sending:,}.", "Check it again. Nothing was sent.")
     for plan in ready_plans:
@@ -218,6 +255,7 @@ def _start(
         asks_broker=True,
         sends_envelopes=typed["sends_envelopes"],
         needs_evidence=True,
+        consumer_groups=_choose_groups(source, plans, typed),
         starts=True,
         by=by,
     )
@@ -227,6 +265,7 @@ def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tu
     group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
     by_hand = {"letters": f"{len(selector.letters):,} by hand"} if selector.letters else {}
     criteria = selector.to_json() | by_hand
+    criteria.pop("limit", None)
     facts = criteria.pop("facts", {})
     return [*((LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()), *facts.items()]
 

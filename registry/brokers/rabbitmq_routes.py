@@ -108,7 +108,9 @@ class Router:
         """A wait queue gets the messages that this queue rejects, or the consumer itself publishes to it."""
         waits: dict[str, float] = {}
         if not self.management.has_statistics():
-            waits = dict.fromkeys(expiries.keys() - {queue}, MAX_ASSUMED_WAIT_S)
+            waits = dict.fromkeys(
+                (expiries.keys() - {queue}) & self.management.list_queues().keys(), MAX_ASSUMED_WAIT_S
+            )
         for name, settings in self.management.find_feeders(queue, route.keys).items():
             if is_wait_queue(settings):
                 ttl_ms = read_setting(settings, "message-ttl")

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Any
 
 from django.db import transaction
@@ -45,20 +46,24 @@ def _refresh_chunk(job: RedriveJob) -> bool:
 def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     """Add one chunk. Return whether there may be more."""
     job = renew(lease, JobState.SELECTING)
+    selector = Selector.read(job.selector)
+    position = RedriveItem.objects.filter(job=job).count()
+    size = CHUNK
+    if selector.limit:
+        size = min(CHUNK, selector.limit - position)
     candidates = (
-        Selector.read(job.selector)
+        replace(selector, limit=None)
         .select(job.source)
         .of_state(LetterState.OPEN)
         .filter(harvested_at__lte=job.requested_at)
         .exclude(Exists(RedriveItem.objects.filter(job=job, letter=OuterRef("pk"))))
         .annotate(target=targets.build_expression(job.source, job.choices))
     )
-    letters = list(candidates.select_for_update(of=("self",)).order_by("died_at", "pk")[:CHUNK])
+    letters = list(candidates.select_for_update(of=("self",)).order_by("died_at", "pk")[:size])
     if not letters:
         _finish_gathering(job, routes)
         return False
     now = timezone.now()
-    position = RedriveItem.objects.filter(job=job).count()
     newest_edits = _load_newest_edits(letters)
     notes = _explain_skipped(job, routes, letters)
     notes |= _skip_envelopes(job, [letter for letter in letters if letter.pk not in notes])

@@ -93,6 +93,7 @@ def create_draft(
     asks_broker: bool = False,
     sends_envelopes: bool = False,
     needs_evidence: bool = False,
+    consumer_groups: Mapping[str, str] | None = None,
     starts: bool = False,
     by: Person,
 ) -> RedriveJob:
@@ -148,6 +149,7 @@ def create_draft(
             stop_percent=stop_percent,
             sends_envelopes=sends_envelopes,
             needs_evidence=needs_evidence,
+            consumer_groups=consumer_groups or {},
             needs_second=plan.needs_second,
             second_because=plan.second_because[:500],
             requested_by=by,

@@ -1,12 +1,22 @@
 """Checks the way of a retry before anything is sent: what the consumer receives, and where a second failure goes."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 
 from django.db.models import QuerySet
 
-from registry.brokers import Broker, BrokerBusy, BrokerError, OutgoingMessage, SendingForbidden
+from registry.brokers import (
+    BROKERS,
+    ELSEWHERE,
+    Broker,
+    BrokerBusy,
+    BrokerError,
+    OutgoingMessage,
+    SendingForbidden,
+    get_header,
+)
+from registry.brokers.description import FailureRecord
 from registry.brokers.receipts import RouteTrace
 from registry.dead_letters import edits
 from registry.dead_letters.collection import refreshing
@@ -18,7 +28,9 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mask
 from registry.dead_letters.origins import Destination, Origin
 from registry.dead_letters.redrives import messages
+from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.plan import Plan
+from registry.dead_letters.redrives.route import is_few
 from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
@@ -85,6 +97,22 @@ def locate_original(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> 
     return None
 
 
+def is_content_gone(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> bool:
+    """Whether the newest messages are all only NATS's advisories, and nobody has typed their content."""
+    if BROKERS[source.broker.kind].failure_record is not FailureRecord.ADVISORY:
+        return False
+    notes = [get_header(payload.headers, ELSEWHERE) for _, payload in _load_newest(source, letters)]
+    return bool(notes) and all(notes) and not edits.select_newest(letters.values("pk")).exists()
+
+
+def estimate_seconds(plan: Plan, trips: Iterable[RoundTrip], count: int) -> int:
+    """Add to the plan's duration what only the broker knows: how much longer each trial batch takes."""
+    if is_few(count):
+        return plan.expected_seconds
+    delay_s = max((trip.retry_seconds + trip.count_delay_s for trip in trips), default=0)
+    return plan.expected_seconds + len(WAVES) * delay_s
+
+
 def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *, sends_envelopes: bool) -> RoundTrip:
     trip = RoundTrip()
     destination = Destination(source.broker.kind, plan.topic, plan.topic_kind, source.place)
@@ -99,6 +127,10 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
                 if edit := edit_by_letter.get(letter.pk):
                     edit.letter = letter
                     payload = payloads.decrypt_edit(edit, original=original)
+                elif get_header(original.headers, ELSEWHERE):
+                    trip.skipped += 1
+                    trip.obstacles.add("At least one message stays open, because its content is gone.")
+                    continue
                 try:
                     opened = messages.open_envelope(payload, schemas, sends_envelopes=sends_envelopes)
                 except Conflict as error:

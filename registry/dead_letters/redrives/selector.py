@@ -86,6 +86,8 @@ class Selector:
     until: datetime | None = None
     facts: Mapping[str, str] = field(default_factory=dict)
     """Values of searchable fields and headers, by name."""
+    limit: int | None = None
+    """Only so many of the open messages, the oldest first."""
 
     @classmethod
     def read(cls, raw: Mapping[str, Any], *, by: Person | None = None) -> Self:
@@ -101,6 +103,7 @@ class Selector:
         selector = cls(
             letters=tuple(sorted(set(_parse_letter_ids(validator, raw.get("letters") or ())))),
             group=_parse_group_id(validator, "group", raw.get("group")),
+            limit=_parse_limit(validator, raw.get("limit")),
             age=age,
             since=max(filter(None, (since, younger)), default=None),
             until=min(filter(None, (until, older)), default=None),
@@ -148,7 +151,13 @@ class Selector:
         if search and search.state != LetterSearch.State.DONE:
             fix = "Let the search finish, or search for something that fewer messages contain."
             raise Invalid([Problem("body", f"was not searched in {search.remaining:,} messages", fix)])
-        return self._select_base(source, search).filter(self._build_equality_filter(), self._build_index_filter(source))
+        letters = self._select_base(source, search).filter(
+            self._build_equality_filter(), self._build_index_filter(source)
+        )
+        if self.limit is None:
+            return letters
+        oldest = letters.of_state(DeadLetter.State.OPEN).order_by("died_at", "pk")[: self.limit]
+        return DeadLetter.objects.filter(source=source, pk__in=oldest.values("pk"))
 
     def find_search(self, source: DeadLetterSource) -> LetterSearch | None:
         """Return the search for `body`, which is started if necessary. Raises Invalid."""
@@ -262,6 +271,13 @@ def _parse_group_id(validator: Validator, path: str, raw: Any) -> int | None:
         validator.add_error(path, "is not a number", "Send the number of a group.")
         return None
     return raw
+
+
+def _parse_limit(validator: Validator, raw: Any) -> int | None:
+    if raw is None or (type(raw) is int and 0 < raw < 2**63):
+        return raw
+    validator.add_error("limit", "is not a number of messages", "Write a number such as 100, or nothing for all.")
+    return None
 
 
 def _parse_time(validator: Validator, path: str, raw: Any) -> datetime | None:

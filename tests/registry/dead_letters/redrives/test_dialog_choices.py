@@ -1,0 +1,50 @@
+"""How many messages a person redrives, which group they belong to, and how rows are told apart."""
+
+import pytest
+from django.urls import reverse
+
+from registry.dead_letters.redrives import gathering, jobs
+from registry.models import DeadLetterSource, RedriveJob
+from tests import letters
+from tests.console.browsing import browse, form, text
+from tests.registry.dead_letters.brokers.on_call import open_dialog, open_retry, submit
+from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.test_watching import run_cycles
+
+pytestmark = pytest.mark.slow
+
+
+def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
+    monkeypatch.setattr(gathering, "CHUNK", 2)
+    for _ in range(5):
+        letters.create_letter(source)
+    browser = browse(ops_on_call)
+    for wrong_limit in ("0", "few"):
+        page = submit(browser, open_dialog(browser), "retry", act="send", limit=wrong_limit)
+        assert page.status_code == 400 and "Write a number such as 100" in text(page)
+    assert "Redrive 3 messages" in text(submit(browser, open_dialog(browser), "retry", act="look", limit="3"))
+    submit(browser, open_dialog(browser), "retry", act="send", limit="3")
+    redriving.drive(RedriveJob.objects.get())
+    assert stream.read_ids() == [letter.wire_id for letter in source.letters.order_by("died_at", "pk")[:3]]
+
+
+def test_group_is_named_once_and_only_it_is_waited_for(source, stream, ops_on_call):
+    stream.client.xgroup_create(stream.name, "billing")
+    letters.create_letter(source)
+    browser, field = browse(ops_on_call), f"group:{stream.name}"
+    submit(browser, open_dialog(browser), "retry", act="send", **{field: "billing"})
+    job = run_cycles(RedriveJob.objects.get())
+    stream.consume("billing")
+    assert jobs.get_progress(run_cycles(job)).acknowledged == 1
+    letters.create_letter(source)
+    assert form(open_dialog(browser), "retry")[field] == "billing"
+
+
+def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call, mallory):
+    DeadLetterSource.objects.update(masked=["email"])
+    letter = letters.create_letter(source, body=b'{"email": "kim@example.com", "order": "A-17"}')
+    run_cycles(start_redrive())
+    browser = browse(ops_on_call)
+    for page in (open_retry(browser), browser.get(reverse("letters", args=[source.pk]), {"state": "retrying"})):
+        assert letter.wire_id in text(page) and '"order": "A-17"' in text(page) and "kim@" not in text(page)
+    assert "A-17" not in text(open_retry(browse(mallory)))
