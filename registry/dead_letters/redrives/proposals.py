@@ -188,14 +188,14 @@ class Proposer:
 
     def _find_likely(self, question: Question, queues: list[str]) -> tuple[str, str]:
         """Return the topic that the failed consumer probably reads, and why."""
+        earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)
+        if question.cause and (earlier_choices := earlier_jobs.values_list("choices", flat=True).first()):
+            return earlier_choices[question.key], "The last redrive of this cause went there."
         feeders = [queue for queue in queues if queue in self.finder.failure_origins]
         if len(feeders) == 1:
             return feeders[0], "It is the only queue whose dead letters the broker moves here."
         if question.cause is None:
             return "", ""
-        earlier_jobs = self.source.redrives.filter(choices__has_key=question.key)
-        if earlier_choices := earlier_jobs.values_list("choices", flat=True).first():
-            return earlier_choices[question.key], "The last redrive of this cause went there."
         if len(queues) == 1:
             return queues[0], ONLY_QUEUE
         location = simplify(question.cause.location)
