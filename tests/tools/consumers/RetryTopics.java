@@ -20,13 +20,15 @@ public class RetryTopics {
     static Path mode;
 
     public static class Billing {
-        @RetryableTopic(attempts = "3", backoff = @Backoff(delay = 500, multiplier = 2), dltTopicSuffix = "-dlq")
-        @KafkaListener(topics = "${name}", groupId = "billing")
+        @RetryableTopic(attempts = "3", backoff = @Backoff(delay = 500, multiplier = 2), dltTopicSuffix = "-dlq",
+                numPartitions = "2", concurrency = "1")
+        @KafkaListener(topics = "${name}", groupId = "billing", concurrency = "2")
         public void bill(String order) throws Exception {
+            System.out.println("received " + order);
             while (Files.readString(mode).equals("hung")) {
                 Thread.sleep(100);
             }
-            if (!Files.readString(mode).equals("repaired")) {
+            if (order.startsWith("A") && !Files.readString(mode).equals("repaired")) {
                 throw new IllegalStateException("No price for order " + order);
             }
             System.out.println("billed " + order);
@@ -65,13 +67,17 @@ public class RetryTopics {
     }
 
     @SuppressWarnings("unchecked")
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws Exception {
         settings = Map.of("bootstrap.servers", arguments[0], "auto.offset.reset", "earliest");
         System.setProperty("name", arguments[1]);
         mode = Path.of(arguments[2], "mode");
         var producer = new AnnotationConfigApplicationContext(RetryTopics.class).getBean(KafkaTemplate.class);
         for (int number = 1; number <= 3; number++) {
             producer.send(arguments[1], "A-" + number, "A-" + number);
+        }
+        for (int number = 0; number < 2000; number++) {
+            Thread.sleep(300);
+            producer.send(arguments[1], "L-" + number, "L-" + number);
         }
     }
 }

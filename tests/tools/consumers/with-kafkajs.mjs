@@ -1,7 +1,7 @@
 // Two groups of KafkaJS. Billing writes its own dead letters, with `headers` or as an `envelope`. Neither has the
 // headers of the message that failed.
 import { Kafka, logLevel } from "kafkajs";
-import { bill, name, orders, ship, url, variant } from "./billing.mjs";
+import { bill, name, publishOrders, ship, url, variant } from "./billing.mjs";
 
 const kafka = new Kafka({ brokers: [url], logLevel: logLevel.ERROR });
 const producer = kafka.producer();
@@ -43,5 +43,6 @@ for (const [group, work] of Object.entries({ billing: bill, shipping: ship })) {
     },
   });
 }
-const messages = orders.map((order) => ({ key: order.number, value: JSON.stringify(order) }));
-await producer.send({ topic: name, messages });
+await publishOrders((order) =>
+  producer.send({ topic: name, messages: [{ key: order.number, value: JSON.stringify(order) }] }),
+);

@@ -4,7 +4,7 @@ import { Controller, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { ClientProxyFactory, Ctx, EventPattern, Payload, Transport } from "@nestjs/microservices";
 import { connect } from "amqplib";
-import { bill, name, orders, url } from "./billing.mjs";
+import { bill, name, publishOrders, url } from "./billing.mjs";
 
 class Billing {
   async handle(order, context) {
@@ -34,4 +34,4 @@ const service = await NestFactory.createMicroservice(Shop, {
 });
 await service.listen();
 const client = ClientProxyFactory.create({ transport: Transport.RMQ, options });
-for (const order of orders) client.emit("order.placed", order);
+await publishOrders((order) => client.emit("order.placed", order));

@@ -5,7 +5,7 @@ import sys
 import time
 
 from tests.registry.dead_letters.brokers.worlds import SqsWorld
-from tests.tools.consumers.billing import NAME, ORDERS, URL, bill
+from tests.tools.consumers.billing import NAME, URL, bill, start_publishing
 
 ENDING = sys.argv[4]
 sqs = SqsWorld(URL).client
@@ -14,11 +14,16 @@ dead_queue = sqs.create_queue(QueueName=f"{NAME}-dlq{ENDING}", Attributes=kind)[
 arn = sqs.get_queue_attributes(QueueUrl=dead_queue, AttributeNames=["QueueArn"])["Attributes"]["QueueArn"]
 settings = {"RedrivePolicy": json.dumps({"deadLetterTargetArn": arn, "maxReceiveCount": 2}), "VisibilityTimeout": "1"}
 queue = sqs.create_queue(QueueName=f"{NAME}-billing{ENDING}", Attributes=kind | settings)["QueueUrl"]
-for order in ORDERS:
+
+
+def publish(order):
     group = {"MessageGroupId": order["number"]} if ENDING else {}
     sqs.send_message(QueueUrl=queue, MessageBody=json.dumps(order), **group)
+
+
+start_publishing(publish)
 while True:
-    time.sleep(0.5)
+    time.sleep(0.2)
     for message in sqs.receive_message(QueueUrl=queue, MaxNumberOfMessages=10, VisibilityTimeout=120).get(
         "Messages", []
     ):

@@ -6,7 +6,7 @@ from celery import Celery
 from celery.exceptions import Reject
 from kombu.entity import Exchange, Queue
 
-from tests.tools.consumers.billing import NAME, ORDERS, URL, bill
+from tests.tools.consumers.billing import NAME, URL, bill, start_publishing
 
 EXCHANGE = Exchange(NAME, "topic")
 DEAD_LETTERING = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": f"{NAME}-dlq"}
@@ -34,6 +34,5 @@ with app.connection() as connection:
     Queue(f"{NAME}-dlq")(connection).declare()
     if "audited" in sys.argv:
         Queue(f"{NAME}-audit", EXCHANGE, routing_key="invoice.create")(connection).declare()
-for new_order in ORDERS:
-    invoice.apply_async([new_order], routing_key="invoice.create")
+start_publishing(lambda order: invoice.apply_async([order], routing_key="invoice.create"))
 app.worker_main(["worker", "--pool=solo", "--without-gossip", "--without-mingle", "--without-heartbeat"])

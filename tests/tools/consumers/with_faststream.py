@@ -6,7 +6,7 @@ from typing import Any
 from faststream import FastStream
 from faststream.rabbit import QueueType, RabbitBroker, RabbitExchange, RabbitQueue
 
-from tests.tools.consumers.billing import NAME, ORDERS, URL, bill, ship
+from tests.tools.consumers.billing import NAME, URL, bill, ship, start_publishing
 
 KEY = "order.placed"
 EXCHANGE, DEAD_EXCHANGE = RabbitExchange(NAME), RabbitExchange(f"{NAME}-dlx")
@@ -27,8 +27,10 @@ broker.subscriber(build_queue("shipping"), EXCHANGE)(ship)
 async def publish_orders():
     dead_queue = await broker.declare_queue(RabbitQueue(f"{NAME}-dlq", durable=True))
     await dead_queue.bind(await broker.declare_exchange(DEAD_EXCHANGE), KEY)
-    for order in ORDERS:
-        await broker.publish(order, exchange=EXCHANGE, routing_key=KEY)
+    loop = asyncio.get_running_loop()
+    start_publishing(
+        lambda order: asyncio.run_coroutine_threadsafe(broker.publish(order, exchange=EXCHANGE, routing_key=KEY), loop)
+    )
 
 
 asyncio.run(app.run())

@@ -28,10 +28,11 @@ func readMode() string {
 }
 
 func bill(order *message.Message) error {
+	fmt.Printf("received %s\n", order.Payload)
 	for readMode() == "hung" {
 		time.Sleep(100 * time.Millisecond)
 	}
-	if readMode() != "repaired" {
+	if order.Payload[0] == 'A' && readMode() != "repaired" {
 		return fmt.Errorf("no price for order %s", order.Payload)
 	}
 	fmt.Printf("billed %s\n", order.Payload)
@@ -57,8 +58,15 @@ func main() {
 	router.AddConsumerHandler("shipping", name, subscribe("shipping"), ship)
 	go func() {
 		<-router.Running()
+		if os.Getenv("SECOND") != "" {
+			return
+		}
 		for _, order := range []string{"A-1", "A-2", "A-3"} {
 			publisher.Publish(name, message.NewMessage(watermill.NewUUID(), []byte(order)))
+		}
+		for number := 0; number < 2000; number++ {
+			time.Sleep(300 * time.Millisecond)
+			publisher.Publish(name, message.NewMessage(watermill.NewUUID(), fmt.Appendf(nil, "L-%d", number)))
 		}
 	}()
 	router.Run(context.Background())
