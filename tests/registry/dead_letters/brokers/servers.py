@@ -187,10 +187,10 @@ def run_rabbitmq(home: Path) -> Iterator[str]:
 
 
 @contextmanager
-def run_managed_rabbitmq(home: Path) -> Iterator[tuple[str, str]]:
+def run_managed_rabbitmq(home: Path, extra_settings: str = "") -> Iterator[tuple[str, str]]:
     """Run a RabbitMQ with its management API, and yield the URLs of both."""
     port = find_free_port()
-    settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n"
+    settings = f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {port}\n{extra_settings}"
     server = RabbitMQ(home / "rabbitmq", extra_settings=settings)
     server.home.mkdir()
     (server.home / "plugins").write_text("[rabbitmq_management].")

@@ -195,3 +195,36 @@ def test_memory_alarm_causes_a_wait_that_is_named(founder, tmp_path):
             assert len(shop.receive()) == 3
     finally:
         server.stop()
+
+
+def test_message_is_taken_although_newer_ones_always_wait(shop):
+    shop.fail(1)
+    assert "Nobody is listening" in shop.retry()
+    shop.channel.basic_qos(prefetch_count=1)
+    deliveries = shop.channel.consume(shop.queue)
+    for _ in range(3):
+        shop.channel.basic_publish(shop.name, shop.name, "live")
+
+    def is_taken():
+        shop.channel.basic_publish(shop.name, shop.name, "live")
+        shop.channel.basic_ack(next(deliveries)[0].delivery_tag)
+        return "1 of 1 taken" in text(on_call.open_retry(shop.browser))
+
+    on_call.work_until(is_taken)
+
+
+def test_missing_statistics_are_not_zero(founder, tmp_path):
+    with (
+        servers.run_managed_rabbitmq(tmp_path, "management_agent.disable_metrics_collector = true") as (url, api_url),
+        closing(worlds.ClassicWorld(url)) as world,
+    ):
+        shop = Shop(founder, world, api_url)
+        shop.channel.queue_delete(shop.queue)
+        policy = {"pattern": shop.queue, "definition": {"dead-letter-exchange": f"{shop.name}.dlx"}}
+        shop.manage(f"policies/%2F/{shop.name}", policy)
+        shop.declare(shop.queue, shop.name)
+        shop.fail(1)
+        dialog = shop.retry()
+        assert "RabbitMQ collects no statistics" in dialog and "would drop" not in dialog
+        shop.channel.basic_ack(next(shop.channel.consume(shop.queue))[0].delivery_tag)
+        on_call.work_until_shown(founder, "1 of 1 taken, not come back")

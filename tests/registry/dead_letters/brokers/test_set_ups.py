@@ -1,11 +1,13 @@
 """One scenario for each real library: fail, retry while broken, retry while hung, repair, retry.
 
-The judge is what the consumers print. Each retry goes where the dialog proposes.
+Each has two consumers and live traffic. Each retry goes where the dialog proposes. What the consumers print judges
+every statement of the redrive's page, after each round of the worker.
 """
 
 import re
 import subprocess
 import sys
+from contextlib import ExitStack, contextmanager
 from datetime import timedelta
 
 import pytest
@@ -30,25 +32,62 @@ ORDERS = ["A-1", "A-2", "A-3"]
 class Scenario:
     def __init__(self, browser, folder):
         self.browser, self.folder, self.log = browser, folder, folder / "consumers.log"
-        self.name = worlds.generate_name().replace(".dead", "")
+        self.name = worlds.generate_name().replace(".dead", "").replace(".", "-")
+        self.log_start = 0
         self.set_mode("broken")
 
     def set_mode(self, mode):
         (self.folder / "next").write_text(mode)
         (self.folder / "next").replace(self.folder / "mode")
 
-    def run_consumers(self, command, address, *options):
+    @contextmanager
+    def run_consumers(self, command, address, *options, has_two_threads=False):
         command = [*map(str, command), address, self.name, str(self.folder), *options]
-        return servers.run_server(command, self.log, is_ready=self.log.exists)
+        with ExitStack() as stack:
+            stack.enter_context(servers.run_server(command, self.log, is_ready=lambda: self.read_orders("received")))
+            if not has_two_threads:
+                stack.enter_context(
+                    servers.run_server(["env", "SECOND=1", *command], self.log, is_ready=self.log.exists)
+                )
+            yield
+
+    def read_orders(self, verb):
+        """Return what the consumers have printed since the last retry."""
+        return re.findall(rf"^{verb} (A-\d+)$", self.log.read_text()[self.log_start :], re.MULTILINE)
+
+    def retry(self):
+        self.log_start = len(self.log.read_text())
+        return on_call.retry(self.browser)
+
+    def judge_page(self):
+        """Return the page's text. No consumer here reports to the registry, so nothing may be called processed."""
+        page = on_call.open_retry(self.browser)
+        words, received = text(page), set(self.read_orders("received"))
+        assert not re.search(r"\d processed|Processed|[Aa]cknowledged", words), words
+        for count in re.findall(r"(\d+)(?: of \d+)? (?:taken|failed again)", words):
+            assert int(count) <= len(received), words
+        for row in page.content.decode().split('<th scope="row"')[1:]:
+            order = re.findall(r"A-\d+", row)[0]
+            if "Taken" in row or "Failed again" in row:
+                assert order in received, words
+            if "Failed again" in row:
+                assert order not in self.read_orders("billed"), words
+        return words
+
+    def work_until_shown(self, words):
+        on_call.work_until(lambda: words in self.judge_page(), lambda: self.judge_page() + self.log.read_text()[-2000:])
+
+    def accept_mapping(self):
+        url = reverse("source-conventions", args=[DeadLetterSource.objects.get().pk], query={"suggest": 1})
+        on_call.submit(self.browser, self.browser.get(url), "conventions")
 
     def connect(self, place, **broker):
         url = on_call.add_broker(self.browser, **broker).wsgi_request.path
         name = place.partition(":")[2]
         on_call.work_until(lambda: name in text(self.browser.get(url)), self.log.read_text)
-        act = "look" if broker["kind"] == "kafka" else "take_over"
+        act = "take_over" if broker["kind"] in ("rabbitmq", "sqs") else "look"
         on_call.submit(self.browser, self.browser.get(url), "pick", listed=place, team="Shop", act=act)
-        assert DeadLetterSource.objects.update(returns_within_seconds=3)
-        self.wait_for_failures(3)
+        on_call.work_until(lambda: DeadLetter.objects.count() >= 3, self.log.read_text)
 
     def wait_for_failures(self, count):
         on_call.work_until(lambda: DeadLetter.objects.count() >= count, self.log.read_text)
@@ -59,22 +98,32 @@ class Scenario:
         bodies = [self.browser.get(reverse("letter-raw", args=[letter.pk])).content.decode() for letter in letters]
         return sorted(re.findall(r"A-\d", body)[0] for body in bodies)
 
-    def play(self):
+    def play(self, *, commits_early=False):
         """Return the first dialog."""
-        first_dialog = on_call.retry(self.browser)
+        assert DeadLetterSource.objects.update(returns_within_seconds=3)
+        self.wait_for_failures(3)
+        first_dialog = self.retry()
+        assert "Nobody is listening" not in first_dialog
+        self.work_until_shown("3 of 3 failed again")
         self.wait_for_failures(6)
-        assert "3 of 3 failed again" in text(on_call.open_retry(self.browser))
 
         self.set_mode("hung")
-        on_call.retry(self.browser)
-        on_call.work_until_shown(self.browser, "3 of 3 sent, result unknown")
-        assert (self.list_orders("open"), self.list_orders("done")) == (ORDERS, [])
+        self.retry()
+        if commits_early:
+            self.work_until_shown("taken, not come back")
+        else:
+            self.work_until_shown("3 of 3 sent, result unknown")
+            assert (self.list_orders("open"), self.list_orders("done")) == (ORDERS, [])
         self.set_mode("broken")
+        self.work_until_shown("3 of 3 failed again")
         self.wait_for_failures(9)
 
         self.set_mode("repaired")
-        on_call.retry(self.browser)
-        on_call.work_until_shown(self.browser, "3 of 3 processed")
+        self.retry()
+        self.work_until_shown("3 of 3 taken, not come back")
+        assert "billed L-" in self.log.read_text()[self.log_start :]
+        on_call.work()
+        assert "Messages: 3 taken and not come back" in text(self.browser.get("/"))
         work = read_work(self.log)
         assert [line for line in work if line.startswith("billed")] == [f"billed {order}" for order in ORDERS]
         assert (self.list_orders("open"), self.list_orders("done")) == ([], ORDERS)
@@ -99,6 +148,14 @@ def build_node_command(file):
     if not (CONSUMERS / "node_modules").is_dir():
         pytest.skip("Consumers for Node.js: npm ci --prefix tests/tools/consumers")
     return [find_program("node"), CONSUMERS / file]
+
+
+def build_java_command(library, name, folder):
+    classpath = jars.build_classpath(library)
+    java = [jars.find_java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+    compiler = [*java, "-m", "jdk.compiler/com.sun.tools.javac.Main", "-proc:none", "-cp", classpath]
+    subprocess.run([*compiler, "-d", folder, CONSUMERS / f"{name}.java"], check=True, timeout=90)
+    return [*java, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", f"{classpath}:{folder}", name]
 
 
 def play_on_rabbitmq(scenario, urls, command, *options):
@@ -133,18 +190,18 @@ def test_watermill(scenario, urls, tmp_path):
 @pytest.mark.parametrize("ending", ["", ".fifo"])
 def test_sqs(scenario, urls, monkeypatch, ending):
     monkeypatch.setattr("registry.brokers.sqs_receipts.COUNT_DELAY", timedelta(seconds=1))
+    monkeypatch.setattr("registry.dead_letters.redrives.results.STEADY_TIME", timedelta(seconds=1))
+    monkeypatch.setenv("LIVE_PER_SECOND", "1")
     with scenario.run_consumers(build_python_command("with_boto3"), urls[servers.run_sqs], ending):
         scenario.connect(f":{scenario.name}-dlq{ending}", kind="sqs", url=urls[servers.run_sqs])
         assert "The broker confirms that" in scenario.play()
 
 
 def test_spring_kafka(scenario, urls, tmp_path):
-    classpath, (server, _) = jars.build_classpath("spring-kafka"), urls[servers.run_real_kafka]
-    java = [jars.find_java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
-    compiler = [*java, "-m", "jdk.compiler/com.sun.tools.javac.Main", "-proc:none", "-cp", classpath]
-    subprocess.run([*compiler, "-d", tmp_path, CONSUMERS / "RetryTopics.java"], check=True, timeout=90)
-    command = [*java, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", f"{classpath}:{tmp_path}", "RetryTopics"]
-    with scenario.run_consumers(command, server):
+    server, _ = urls[servers.run_real_kafka]
+    with scenario.run_consumers(
+        build_java_command("spring-kafka", "RetryTopics", tmp_path), server, has_two_threads=True
+    ):
         scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
         assert f"3 to {scenario.name}-retry-500 No one else gets them" in scenario.play()
 
@@ -152,10 +209,51 @@ def test_spring_kafka(scenario, urls, tmp_path):
 @pytest.mark.parametrize("variant", ["headers", "envelope"])
 def test_kafkajs(scenario, urls, variant):
     server, _ = urls[servers.run_real_kafka]
-    create_topics(server, scenario.name, f"{scenario.name}-dlq")
+    create_topics(server, scenario.name, f"{scenario.name}-dlq", partitions=2)
     with scenario.run_consumers(build_node_command("with-kafkajs.mjs"), server, variant):
         scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
-        url = reverse("source-conventions", args=[DeadLetterSource.objects.get().pk], query={"suggest": 1})
-        on_call.submit(scenario.browser, scenario.browser.get(url), "conventions")
+        scenario.accept_mapping()
         scenario.play()
     assert {letter.ordering_key for letter in DeadLetter.objects.all()} == set(ORDERS)
+
+
+def test_spring_cloud_stream(scenario, urls, tmp_path):
+    url, management_url = urls[servers.run_managed_rabbitmq]
+    command = build_java_command("spring-cloud-stream", "CloudStream", tmp_path)
+    with scenario.run_consumers(command, url, has_two_threads=True):
+        scenario.connect(
+            f"classic:{scenario.name}.billing.dlq", kind="rabbitmq", url=url, management_url=management_url
+        )
+        wrong_choice = {f"to:cause:{DeadLetter.objects.latest('pk').group_id}": f"{scenario.name}.shipping"}
+        assert "This may be the wrong queue" in text(on_call.open_dialog(scenario.browser, **wrong_choice))
+        assert f"3 to {scenario.name}.billing" in scenario.play()
+
+
+def test_aio_pika(scenario, urls):
+    dialog = play_on_rabbitmq(scenario, urls, build_python_command("with_aio_pika"), "1000")
+    assert f"waits about 2 seconds in {scenario.name}-later" in dialog
+
+
+def test_nats(scenario, urls):
+    url = urls[servers.run_nats]
+    with scenario.run_consumers(build_python_command("with_nats"), url):
+        scenario.connect(f":{scenario.name}-dlq", kind="nats", url=url)
+        scenario.play()
+
+
+def test_redis(scenario, urls):
+    with scenario.run_consumers(build_python_command("with_redis"), urls[None]):
+        scenario.connect(f":{scenario.name}-dlq", kind="redis-streams", url=urls[None])
+        scenario.accept_mapping()
+        dialog = scenario.play()
+    assert "The field error is removed" in dialog and "envelope" not in dialog
+
+
+def test_confluent_kafka(scenario, urls):
+    server, _ = urls[servers.run_real_kafka]
+    create_topics(server, scenario.name, f"{scenario.name}-dlq", partitions=2)
+    with scenario.run_consumers(build_python_command("with_confluent"), server):
+        scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
+        scenario.accept_mapping()
+        dialog = scenario.play(commits_early=True)
+    assert "a hung consumer goes unseen" in dialog and "partition is unknown" not in dialog
