@@ -35,7 +35,7 @@ OTHER_FILTERS = {
     EDITED: "Edited",
     "sent": "Sent",
     "resolved": "Reported as processed",
-    "presumed_resolved": "Done without the consumer's report",
+    "presumed_resolved": "Done without a report",
 }
 
 

@@ -310,12 +310,12 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
 def _check_management(broker: Broker) -> ConnectionTest:
     try:
         with suppress(UnsupportedOperation):
-            management = open_management(broker)
-            management.list_exchanges()
-            if not management.has_statistics():
-                return ConnectionTest(True, f"The broker responds. {NO_STATISTICS}")
+            open_management(broker).list_exchanges()
     except BrokerError as error:
         return ConnectionTest(False, f"The broker responds, but its management API doesn't. {error}")
+    with suppress(BrokerError):
+        if not open_management(broker).has_statistics():
+            return ConnectionTest(True, f"The broker responds. {NO_STATISTICS}")
     return ConnectionTest(True, "The broker responds.")
 
 

@@ -8,7 +8,7 @@ from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.services.validation import truncate
 from registry.support.sealing import SourceCipher
 
-MAX_LENGTH = 100
+MAX_LENGTH = 200
 MAX_PAGE_BYTES = 500_000
 """A body is masked as a whole before it is cut, so the largest bodies of a page get no excerpt."""
 

@@ -11,7 +11,7 @@ from api.dead_letters.letters import serialize_redrive
 from registry.dead_letters.content import envelopes
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.redrives import jobs, targets
-from registry.models import DeadLetterSource, Person, RedriveItem
+from registry.models import Broker, DeadLetterSource, Person, RedriveItem
 from registry.support.errors import Conflict
 from tests import background
 from tests.console.browsing import text
@@ -106,7 +106,9 @@ def test_previews_of_the_original_are_masked(founder, fail, masked):
     ],
 )
 def test_ordinary_message_is_no_envelope(fields, headers):
-    source = DeadLetterSource(error_class_header="", error_message_header="", stack_header="")
+    source = DeadLetterSource(
+        broker=Broker(kind="kafka"), error_class_header="", error_message_header="", stack_header=""
+    )
     assert envelopes.guess_location(source, PlainPayload(json.dumps(fields).encode(), headers)) is None
 
 

@@ -116,4 +116,4 @@ def test_sent_messages_say_what_they_wait_for(source, lead):
         reverse("letters", args=[source.pk], query={"state": "retrying"}),
         reverse("letter", args=[source.letters.earliest("pk").pk]),
     ):
-        assert "has acknowledged it, and it hasn't failed again for 10 minutes" in text(browse(lead).get(url))
+        assert "has taken it, and it hasn't come back for at least 10 minutes" in text(browse(lead).get(url))

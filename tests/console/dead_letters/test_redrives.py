@@ -364,16 +364,19 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     results.decide_results(at=redriving.get_future_time())
     client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "3 of 4 taken, not come back" in text(page) and "3 taken, not come back 1 failed again" in text(page)
+    assert "2 of 4 taken, not come back" in text(page) and "1 processed 2 taken, not come back 1 failed again" in text(
+        page
+    )
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
     for show, label, expected in (
-        ("processed", "processed", [processed, *presumed]),
+        ("processed", "processed", [processed]),
+        ("stayed_away", "taken, not come back", presumed),
         ("resolved", "reported as processed", [processed]),
-        ("presumed_resolved", "counted as processed", presumed),
+        ("presumed_resolved", "done without a report", presumed),
         ("came_back", "failed again", [returned]),
         ("waiting", "waiting", []),
     ):
-        assert (f'href="?show={show}"' in page.content.decode()) == (show in ("processed", "came_back"))
+        assert (f'href="?show={show}"' in page.content.decode()) == (show in ("processed", "stayed_away", "came_back"))
         response = client.get(address, {"show": show})
         assert [row.letter_id for row in response.context["page"].rows] == [letter.pk for letter in expected]
         assert f"Messages: {label} All {'Message' if expected else 'None.'}" in text(response)

@@ -83,3 +83,21 @@ def test_a_nats_message_that_failed_twice_is_sent_once_within_the_duplicate_wind
     assert received == [(f"{stream}.eu", b'{"order": 1}')] * 2 and stream_info.state.messages == 2
     assert consumption.record_reading(job) is None, "It doesn't wait for the abandoned consumer."
     assert sorted(source.letters.values_list("state", flat=True)) == ["archived", "published"]
+
+
+def test_dialog_says_first_that_a_terminated_message_is_gone(founder, urls):
+    world, stream = worlds.NatsWorld(urls[servers.run_nats]), worlds.generate_name().replace(".", "-")
+
+    async def terminate(js):
+        await js.add_stream(name=stream, subjects=[f"{stream}.>"], retention="workqueue")
+        await js.add_stream(name=f"{stream}-dead", subjects=[f"$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.{stream}.*"])
+        await js.publish(f"{stream}.eu", b"order")
+        [message] = await (await js.pull_subscribe(f"{stream}.>", "billing")).fetch(1)
+        await message.term()
+
+    world.query(terminate)
+    submit(founder, add_broker(founder, kind="nats", url=world.url), "pick", place=f"{stream}-dead", team="Shop")
+    source = DeadLetterSource.objects.get()
+    wait_for(lambda: collecting.collect(source.pk) == 0 and source.letters.exists())
+    dialog = text(open_dialog(founder))
+    assert "these messages is gone" in dialog and "Which consumer failed" not in dialog

@@ -20,10 +20,12 @@ def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
         letters.create_letter(source)
     browser = browse(ops_on_call)
     for wrong_limit in ("0", "few"):
-        page = submit(browser, open_dialog(browser), "retry", act="send", limit=wrong_limit)
+        page = submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="send", limit=wrong_limit)
         assert page.status_code == 400 and "Write a number such as 100" in text(page)
-    assert "Redrive 3 messages" in text(submit(browser, open_dialog(browser), "retry", act="look", limit="3"))
-    submit(browser, open_dialog(browser), "retry", act="send", limit="3")
+    assert "Redrive 3 messages" in text(
+        submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="look", limit="3")
+    )
+    submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="send", limit="3")
     redriving.drive(RedriveJob.objects.get())
     assert stream.read_ids() == [letter.wire_id for letter in source.letters.order_by("died_at", "pk")[:3]]
 
@@ -32,12 +34,12 @@ def test_group_is_named_once_and_only_it_is_waited_for(source, stream, ops_on_ca
     stream.client.xgroup_create(stream.name, "billing")
     letters.create_letter(source)
     browser, field = browse(ops_on_call), f"group:{stream.name}"
-    submit(browser, open_dialog(browser), "retry", act="send", **{field: "billing"})
+    submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="send", **{field: "billing"})
     job = run_cycles(RedriveJob.objects.get())
     stream.consume("billing")
     assert jobs.get_progress(run_cycles(job)).acknowledged == 1
     letters.create_letter(source)
-    assert form(open_dialog(browser), "retry")[field] == "billing"
+    assert form(open_dialog(browser, **{"to:none": stream.name}), "retry")[field] == "billing"
 
 
 def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call, mallory):

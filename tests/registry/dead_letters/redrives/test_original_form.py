@@ -7,6 +7,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Destination
 from registry.dead_letters.redrives import messages
 from registry.models import Broker, DeadLetterSource
+from registry.models.dead_letters.sources import CONVENTIONS
 from tests.registry.dead_letters.redrives import redriving
 
 OWN_FIELDS = [
@@ -48,6 +49,7 @@ def test_redis_entry_keeps_exactly_its_own_fields(source, stream, start_redrive,
     ],
 )
 def test_kafka_partition_is_read_from_usual_names(headers, body, partition):
-    source = DeadLetterSource(broker=Broker(kind="kafka"), original_message_field="value")
+    source = DeadLetterSource(broker=Broker(kind="kafka"), **dict.fromkeys(CONVENTIONS, ""))
+    source.original_message_field = "value"
     payload = PlainPayload(body, tuple(headers.items()))
     assert messages.send_to_choice(source, payload, Destination("kafka", "orders")).partition == partition
