@@ -46,6 +46,7 @@ public class CloudStream {
                 CloudStream.class,
                 "--spring.rabbitmq.addresses=" + arguments[0].replace("/%2F", ""),
                 "--logging.level.org.springframework.integration=off",
+                "--spring.main.web-application-type=none",
                 "--spring.cloud.function.definition=bill;ship",
                 bindings + "bill-in-0.destination=" + name,
                 bindings + "bill-in-0.group=billing",
