@@ -184,7 +184,10 @@ class Proposer:
 
     def _list_bound_queues(self, question: Question) -> list[str]:
         hop = self._load_hop(question)
-        return self.finder.list_bound_queues(hop.exchange, hop.routing_keys[:1]) if hop.exchange else []
+        if not hop.exchange:
+            # An earlier redrive sent it through the default exchange.
+            return self.finder.failure_origins
+        return self.finder.list_bound_queues(hop.exchange, hop.routing_keys[:1])
 
     def _find_likely(self, question: Question, queues: list[str]) -> tuple[str, str]:
         """Return the topic that the failed consumer probably reads, and why."""

@@ -96,7 +96,7 @@ class Scenario:
         bodies = [self.browser.get(reverse("letter-raw", args=[letter.pk])).content.decode() for letter in letters]
         return sorted(re.findall(r"A-\d", body)[0] for body in bodies)
 
-    def play(self, *, commits_early=False):
+    def play(self, *, commits_early=False, cause_count=1):
         """Return the first dialog."""
         assert DeadLetterSource.objects.update(returns_within_seconds=3)
         self.wait_for_failures(3)
@@ -127,7 +127,7 @@ class Scenario:
         assert (self.list_orders("open"), self.list_orders("done")) == ([], ORDERS)
         assert len(work) == len(set(work)) or "shipping gets 3 messages again" in first_dialog
         assert "undefined" not in self.log.read_text()
-        assert DeadLetter.objects.values("group").order_by().distinct().count() == 1
+        assert DeadLetter.objects.values("group").order_by().distinct().count() == cause_count
         return first_dialog
 
 
@@ -194,7 +194,8 @@ def test_spring_cloud_stream(scenario, urls, tmp_path):
         )
         wrong_choice = {f"to:cause:{DeadLetter.objects.latest('pk').group_id}": f"{scenario.name}.shipping"}
         assert "This may be the wrong queue" in text(on_call.open_dialog(scenario.browser, **wrong_choice))
-        assert f"3 to {scenario.name}.billing" in scenario.play()
+        # A redrive avoids the shared exchange, so later failures name another origin.
+        assert f"3 to {scenario.name}.billing" in scenario.play(cause_count=2)
 
 
 def test_aio_pika(scenario, urls):
