@@ -146,12 +146,14 @@ class Harness:
         return {"status": response.status_code, "body": response.text}
 
     def call_together(self, command: dict[str, Any]) -> dict[str, Any]:
-        def call_in_turn(number: int) -> dict[str, Any]:
-            time.sleep(number * command.get("gap_ms", 0) / 1_000)
-            return self.call(command | {"path": command["path"].replace("NUMBER", str(number))})
-
+        calls = []
         with ThreadPoolExecutor(command["count"]) as pool:
-            return {"answers": list(pool.map(call_in_turn, range(command["count"])))}
+            for number in range(command["count"]):
+                path = command["path"].replace("NUMBER", str(number))
+                calls.append(pool.submit(self.call, command | {"path": path}))
+                # Threads that each slept for their own turn would wake together after a pause of the process.
+                time.sleep(command.get("gap_ms", 0) / 1_000)
+        return {"answers": [call.result() for call in calls]}
 
     def sent(self, command: dict[str, Any]) -> httpx.Response:
         timeout_s = command["timeout_ms"] / 1_000 if "timeout_ms" in command else None
