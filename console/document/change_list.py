@@ -14,7 +14,6 @@ from console.document.nodes import Node
 from console.document.sheet import Sheet
 from console.document.wording import format_value
 from registry.design.diff.wording import list_links
-from registry.design.record.base import Trait, list_fields_with
 
 MAX_TEXT_LENGTH = 120
 _RISKS = (
@@ -69,14 +68,8 @@ def name_place(node: Node, sheet: Sheet) -> str:
     return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
 
 
-def _is_wording(node: Node) -> bool:
-    if not (node.is_value and node.parent and node.parent.spec.inner):
-        return False
-    return node.spec.name in list_fields_with(Trait.WORDING, node.parent.spec.inner)
-
-
 def _classify(node: Node, sheet: Sheet) -> str:
-    if _is_wording(node):
+    if node.spec.is_wording:
         old, new = marking.format_sides(node, sheet)
         return _WORDING if list_links(old) == list_links(new) else _LINKS
     return next((title for title, pattern in _RISKS if pattern.match(node.pattern)), _OTHER)

@@ -5,8 +5,8 @@ from functools import cached_property
 from typing import Any
 
 from console.document.nodes import RECORD_SPEC, Node, get_item_spec
-from console.fields.specs import Spec, get_specs
 from registry.design.diff.matching import find_moved, match
+from registry.design.fields.specs import Spec, get_specs
 from registry.design.record import DesignRecord, pointers
 from registry.design.writing.identities import Identities
 

@@ -8,6 +8,7 @@ from console.document import values
 from console.document.drawing import Drawing
 from console.document.field_descriptions import describe_custom_field, describe_field
 from console.document.nodes import Node
+from console.fields.text import format_example
 from console.text.visible_text import describe_invisible
 
 
@@ -57,7 +58,7 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str) -> Sa
         if spec.suggestions:
             drawing.option_kinds.add(spec.suggestions)
             attributes["list"] = f"{drawing.id}-{spec.suggestions}"
-        attributes["size"] = str(min(max(len(text or derived or question or spec.typed_example), 3), 60))
+        attributes["size"] = str(min(max(len(text or derived or question or format_example(spec)), 3), 60))
         control = format_html('<input type="text"{} value="{}">', flatatt(attributes), text)
     if spec.unit and not text.strip()[-1:].isalpha() and not text.endswith(("%", "”")):
         control += format_html('<span class="unit">\N{NO-BREAK SPACE}{}</span>', spec.unit)

@@ -1,7 +1,6 @@
 """Says what the SDKs do where a policy states no value."""
 
 from console.document.nodes import Node
-from registry.design.record import labels
 from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker, Retry
 
@@ -15,7 +14,7 @@ def describe_fallbacks(block: Node) -> str:
     phrases = []
     for name, fallback in _list_fallbacks(block).items():
         if getattr(block.stored, name) in (None, ()):
-            phrases.append(f"{block[name].label.lower()} {labels.format_setting(name, fallback).lower()}")
+            phrases.append(f"{block[name].label.lower()} {block[name].spec.format_value(fallback).lower()}")
     if not phrases:
         return ""
     return f"Without a value here, the SDKs use their own: {'; '.join(phrases)}."

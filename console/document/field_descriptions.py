@@ -9,6 +9,7 @@ from django.utils.safestring import SafeString
 
 from console.document import answers
 from console.document.nodes import Node
+from console.fields.text import format_example
 from registry.design.custom_values import Definition
 from registry.design.record import DesignRecord
 
@@ -79,6 +80,6 @@ def _is_saved_on_leaving(node: Node) -> bool:
 
 def _write_help(node: Node) -> str:
     spec = node.spec
-    if spec.kind in ("choice", "yesno", "code") or spec.suggestions or not spec.example:
+    if spec.kind in ("choice", "yesno", "code") or spec.suggestions or spec.example is None:
         return spec.help
-    return f"{spec.help} For example: {spec.typed_example}".strip()
+    return f"{spec.help} For example: {format_example(spec)}".strip()

@@ -6,7 +6,7 @@ from functools import cache, cached_property
 from typing import Any
 
 from console.document.blocks import BLOCKS, Block
-from console.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_specs
 from registry.design.record import DesignRecord, addresses, documents, labels, pointers
 from registry.design.record.answers import Answer
 from registry.design.record.base import Part
@@ -202,7 +202,7 @@ class Node:
     @property
     def label(self) -> str:
         if self.index is None:
-            return self.spec.label
+            return self.spec.heading
         if self.pattern == "answers.*" and self.stored.about:
             return f"{self.name_pointer(self.stored.about)} ({self.stored.text})"
         return f"{self.spec.label} {self.stored.item_key or self.index + 1}"

@@ -9,7 +9,7 @@ from django.db.models import Q, Value
 
 from console.document.nodes import Node
 from console.fields import lists
-from console.fields.specs import format_for_control
+from console.fields.text import format_for_control
 from registry.design.custom_values import Definition
 from registry.design.record import DesignRecord
 from registry.design.record.overview import CustomValue

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from console.document.nodes import Node
-from console.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_specs
 
 
 @dataclass(frozen=True, slots=True)

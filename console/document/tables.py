@@ -9,8 +9,8 @@ from django.utils.safestring import SafeString
 from console.document import table_layouts
 from console.document.drawing import Drawing
 from console.document.nodes import NEW_ROW, Node
-from console.fields.specs import Spec
 from console.icons import render_icon
+from registry.design.fields.specs import Spec
 from registry.design.record.base import MAX_LIST_LENGTH
 
 MAX_COLUMNS = 7

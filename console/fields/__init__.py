@@ -1,1 +1,1 @@
-"""What the types of the record say about its fields, and how typed text becomes their values."""
+"""How a value is written into a control, and how typed text becomes a value."""

@@ -10,9 +10,9 @@ from django.http import Http404
 
 from console.charts import policy_picture
 from console.fields.quantity_fields import explain_problem
-from console.fields.specs import Spec, format_for_control, get_specs
-from console.fields.text import parse_control
+from console.fields.text import format_for_control, parse_control
 from registry.delivery.overrides import FIELDS
+from registry.design.fields.specs import Spec, get_specs
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem, Repair

@@ -4,13 +4,10 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
 from console.document.nodes import Node
-from registry.design.diff.changes import list_fields
 from registry.design.record import DesignRecord, addresses
 from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.durations import format_ms
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS
-from registry.formats.exporters.markdown import Material
-from registry.formats.exporters.printing.values import ValueWriter
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,19 +19,16 @@ class DefaultBlock:
 
 
 def list_default_blocks(root: Node, defaults: Collection[str]) -> list[DefaultBlock]:
-    writer = ValueWriter(Material())
     blocks: dict[str, DefaultBlock] = {}
     for address in addresses.iter_stated(root.stored):
         if address not in defaults:
             continue
         node = root.descend(address)
         assert node.parent is not None
-        part: type = type(node.parent.stored)
-        facts = next(facts for facts in list_fields(part) if facts.name == node.spec.name)
         is_live = ".policy." in address or ".idempoten" in address
         block = blocks.setdefault(node.block_path, DefaultBlock(node.block_path, is_live))
         label = node.label_in_block if is_live else node.label
-        block.rows.setdefault(node.parent.address, []).append(f"{label}: {writer.format_value(facts, node.stored)}")
+        block.rows.setdefault(node.parent.address, []).append(f"{label}: {node.spec.format_value(node.stored)}")
     return list(blocks.values())
 
 

@@ -7,14 +7,13 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from functools import cache
 from itertools import islice
 from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
 from registry.design import secret_text
-from registry.design.diff.changes import list_fields
+from registry.design.fields.specs import get_spec
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
 from registry.design.record.base import Part, holds_parts, spell_duration
 from registry.design.record.contracts import Contract, ErrorRow, Frame, Operation
@@ -249,10 +248,12 @@ def _describe_amount(part: Part, name: str) -> str:
     amount = getattr(part, name)
     if not isinstance(amount, int | str) or isinstance(amount, bool) or name == "status":
         return ""
-    facts = next(facts for facts in list_fields(type(part)) if facts.name == name)
-    if facts.widget == "duration":
-        return f"{facts.title}: {spell_duration(str(amount))}"
-    return f"{facts.title}: {amount} {facts.unit}".strip() if facts.unit or isinstance(amount, int) else ""
+    spec = get_spec(type(part), name)
+    if spec.is_duration:
+        return f"{spec.label}: {spell_duration(str(amount))}"
+    if spec.unit or isinstance(amount, int):
+        return f"{spec.label}: {amount} {spec.unit}".strip()
+    return ""
 
 
 def _build_item_anchor(name: str, position: int, parent_anchor: str) -> str:
@@ -270,25 +271,17 @@ def _extract_text(value: Any) -> str:
 
 
 def _build_line(part: Part, name: str, anchor: str, text: str) -> Line:
-    info = type(part).model_fields[name]
-    extra = info.json_schema_extra
-    language = str(extra.get("language", "")) if isinstance(extra, dict) else ""
-    label = info.title or labels.format_field(name)
+    spec = get_spec(type(part), name)
+    label, language = spec.label, spec.language
     if language == "json":
         return Line(label, anchor, extract_json_words(text, is_schema=name.endswith("schema")))
     if language == "markdown":
         return Line(label, anchor, " ".join(_MARKUP.sub(" ", text).split()))
     if language:
         return Line(label, anchor, " ".join(text.split())[:MAX_CODE_LENGTH])
-    if name in _list_choice_fields(type(part)):
+    if spec.choices:
         return Line(label, anchor, labels.format_choice(text), also=text)
     return Line(label, anchor, text[:MAX_LINE_LENGTH])
-
-
-@cache
-def _list_choice_fields(part: type[Part]) -> frozenset[str]:
-    """Return the fields with a fixed set of values."""
-    return frozenset(name for name, info in part.model_fields.items() if _is_choice(info))
 
 
 def _is_choice(info: FieldInfo) -> bool:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from console.fields.specs import get_section_spec
+from registry.design.fields.specs import get_spec
 from registry.design.record import SECTIONS, DesignRecord, addresses
 
 
@@ -25,4 +25,6 @@ def build_outline(record: DesignRecord) -> list[SectionOutline]:
 def _outline_section(section: str, value: Any) -> SectionOutline:
     items = value if isinstance(value, tuple) else ()
     names = tuple(part.item_key for part in items if part.item_key)
-    return SectionOutline(section, get_section_spec(section).label, len(list(addresses.iter_stated(value))), names)
+    return SectionOutline(
+        section, get_spec(DesignRecord, section).heading, len(list(addresses.iter_stated(value))), names
+    )

@@ -5,7 +5,7 @@ import re
 from dataclasses import dataclass, field, replace
 
 from console.document.editing.columns import Header, parse_header
-from console.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_specs
 from registry.formats.pasted import UnreadableText, rich_text
 
 MAX_ROWS_READ = 20_000

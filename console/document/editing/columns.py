@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from console.fields.specs import Spec, format_for_control, get_specs
+from console.fields.text import format_for_control
+from registry.design.fields.specs import Spec, get_specs
 from registry.design.quantities import UnclearQuantity
 from registry.formats.importers.documents.parsed_values import FieldParser
 from registry.formats.importers.documents.synonyms import to_template_columns

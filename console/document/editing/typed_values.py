@@ -6,7 +6,7 @@ from typing import Any
 from console.document import answers, pickers
 from console.document.editing import statuses
 from console.document.nodes import Node
-from console.fields import name_suggestions, quantity_fields
+from console.fields import lists, quantity_fields
 from console.fields.text import parse_control
 from registry.design import secret_text
 from registry.design.record import addresses
@@ -68,7 +68,7 @@ def _to_plain(node: Node, text: str, names: pickers.Names) -> Any:
     if node.spec.suggestions not in pickers.MODELS:
         return parse_control(node.spec, statuses.respell(node, text))
     if node.spec.is_list:
-        typed_names = name_suggestions.split_names(text)[: MAX_LIST_LENGTH + 1]
+        typed_names = lists.split_names(text)[: MAX_LIST_LENGTH + 1]
         return [_find_slug(node, name, names) for name in typed_names]
     return _find_slug(node, text.strip(), names)
 

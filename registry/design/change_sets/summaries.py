@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..diff import Change, Verdict, assess, compare
-from ..diff.changes import list_fields
-from ..record import DesignRecord, labels, pointers
-from ..record.base import Part, format_duration, holds_parts
+from ..fields.specs import Spec, get_specs
+from ..record import DesignRecord, pointers
+from ..record.base import Part, holds_parts
 from ..record.contracts import Contract
 from ..record.parties import Party
 from .apis import format_route, index_contracts
@@ -130,15 +130,14 @@ def _describe(change: Change, before: DesignRecord, after: DesignRecord) -> list
     if change.kind == "removed" and isinstance(change.before, dict):
         values = _iter_values(pointers.resolve(before, change.was or change.path), change.label)
         return [Line(label, text, "", provider) for label, text in values] or [Line(change.label, "an empty row", "")]
-    old_text = _format(change.before, change.unit, change.widget)
-    return [Line(change.label, old_text, _format(change.after, change.unit, change.widget), provider)]
+    return [Line(change.label, _format(change.before, change.spec), _format(change.after, change.spec), provider)]
 
 
 def _iter_values(part: Part, label: str) -> Iterator[tuple[str, str]]:
     is_named_by_label = part.KEY == "environment" and label.endswith(f"{SEPARATOR}{part.item_key}")
-    for field in list_fields(type(part)):
+    for field in get_specs(type(part)):
         content = getattr(part, field.name)
-        field_label = f"{label}{SEPARATOR}{field.title}"
+        field_label = f"{label}{SEPARATOR}{field.label}"
         if isinstance(content, Part):
             yield from _iter_values(content, field_label)
         elif holds_parts(content):
@@ -146,19 +145,12 @@ def _iter_values(part: Part, label: str) -> Iterator[tuple[str, str]]:
                 row_label = f"{field_label}{SEPARATOR}{step[1:-1]}"
                 yield from list(_iter_values(row, row_label)) or [(row_label, "an empty row")]
         elif content not in (None, ()) and not (is_named_by_label and field.name == part.KEY):
-            yield field_label, _format(content, field.unit, field.widget)
+            yield field_label, _format(content, field)
 
 
-def _format(value: Any, unit: str, widget: str) -> str:
-    if value is None:
-        return ""
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    if isinstance(value, list | tuple):
-        texts = [_format(element, unit, widget) for element in value]
-        return ("\n" if any("," in text for text in texts) else ", ").join(texts)
-    if widget == "duration":
-        return format_duration(value)
-    if widget == "choice":
-        return labels.format_choice(value)
-    return f"{value} {unit}".strip()
+def _format(stored: Any, spec: Spec | None) -> str:
+    if spec is None:
+        return str(stored)
+    if spec.kind == "lines" and any("," in text for text in stored or ()):
+        return "\n".join(stored)
+    return spec.format_value(stored)

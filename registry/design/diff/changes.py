@@ -1,14 +1,14 @@
 """Lists all differences between two records, field by field."""
 
-import functools
 import json
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from ..record import DesignRecord, labels, pointers
-from ..record.base import Duration, Part, get_unit, holds_parts
+from ..fields.specs import Spec, get_specs
+from ..record import DesignRecord, pointers
+from ..record.base import Part, holds_parts
 from ..record.documents import dump
 from ..untrusted import parse_untrusted
 from .matching import find_moved, match
@@ -29,13 +29,20 @@ class Change:
     kind: Kind
     before: Any = None
     after: Any = None
-    unit: str = ""
-    widget: str = "line"
-    language: str = ""
+    spec: Spec | None = None
+    """Of a value. The change of a whole item has none."""
     was: str = ""
     """The path with the names of the old record, if they differ."""
     place: int = 0
     """The position of an added item in its list, starting at 1."""
+
+    @property
+    def unit(self) -> str:
+        return self.spec.unit if self.spec else ""
+
+    @property
+    def language(self) -> str:
+        return self.spec.language if self.spec else ""
 
     @property
     def section(self) -> str:
@@ -48,72 +55,45 @@ def compare(old: DesignRecord | None, new: DesignRecord) -> list[Change]:
 
     List items are matched by key, and those without a key or with a changed one by their content.
     """
-    return list(_compare_parts(old or DesignRecord(), new, _Place("", "", "")))
+    return list(_compare_parts(old or DesignRecord(), new, _Paths("", "", "")))
 
 
 @dataclass(frozen=True, slots=True)
-class _Place:
+class _Paths:
     """The location of two compared parts: by the new names, by the old ones, and for display."""
 
     path: str
     old_path: str
     label: str
 
-    def enter_field(self, name: str, title: str) -> "_Place":
+    def enter_field(self, name: str, title: str) -> "_Paths":
         label = f"{self.label} › {title}" if self.label else title
-        return _Place(pointers.join(self.path, name), pointers.join(self.old_path, name), label)
+        return _Paths(pointers.join(self.path, name), pointers.join(self.old_path, name), label)
 
-    def enter_item(self, part: Part, step: str, old_step: str) -> "_Place":
-        return _Place(self.path + step, self.old_path + old_step, f"{self.label} › {part.item_key or step.strip('[]')}")
+    def enter_item(self, part: Part, step: str, old_step: str) -> "_Paths":
+        return _Paths(self.path + step, self.old_path + old_step, f"{self.label} › {part.item_key or step.strip('[]')}")
 
     def change(self, kind: Kind, before: Any = None, after: Any = None, **details: Any) -> Change:
         old_path = "" if self.old_path == self.path else self.old_path
         return Change(self.path, self.label, kind, dump(before), dump(after), was=old_path, **details)
 
 
-@dataclass(frozen=True, slots=True)
-class FieldFacts:
-    """What a page displays about a field besides its value."""
-
-    name: str
-    title: str
-    unit: str
-    widget: str
-    language: str
-
-
-@functools.cache
-def list_fields(part: type[Part]) -> tuple[FieldFacts, ...]:
-    fields = []
-    for name, info in part.model_fields.items():
-        extra = info.json_schema_extra if isinstance(info.json_schema_extra, dict) else {}
-        widget = str(extra.get("widget", ""))
-        language = str(extra.get("language", ""))
-        if not widget and "Literal[" in str(info.annotation):
-            widget = "choice"
-        elif info.annotation == Duration | None:
-            widget = "duration"
-        fields.append(FieldFacts(name, info.title or labels.format_field(name), get_unit(name, info), widget, language))
-    return tuple(fields)
-
-
-def _compare_parts(old: Part, new: Part, place: _Place, *, skip_field: str | None = None) -> Iterator[Change]:
-    for field in list_fields(type(new)):
+def _compare_parts(old: Part, new: Part, place: _Paths, *, skip_field: str | None = None) -> Iterator[Change]:
+    for field in get_specs(type(new)):
         before, after = getattr(old, field.name), getattr(new, field.name)
         if field.name == skip_field or before == after:
             continue
-        field_place = place.enter_field(field.name, field.title)
+        field_place = place.enter_field(field.name, field.label)
         if isinstance(after, Part):
             yield from _compare_parts(before, after, field_place)
         elif holds_parts(before) or holds_parts(after):
             yield from _compare_items(before, after, field_place)
         else:
-            widget = field.widget or _infer_widget(before, after)
             kind = _classify_change(before, after, field.language)
-            yield field_place.change(kind, before, after, unit=field.unit, widget=widget, language=field.language)
+            yield field_place.change(kind, before, after, spec=field)
 
 
-def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) -> Iterator[Change]:
+def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Paths) -> Iterator[Change]:
     old_steps = pointers.list_item_steps(old)
     new_steps = pointers.list_item_steps(new)
     pairs = match(old, new)
@@ -151,11 +131,6 @@ def _classify_change(before: Any, after: Any, language: str) -> Kind:
     if after in (None, ()):
         return "removed"
     return "reformatted" if language and _is_equivalent_code(before, after, language) else "changed"
-
-
-def _infer_widget(before: Any, after: Any) -> str:
-    text = after if isinstance(after, str) else before
-    return "prose" if isinstance(text, str) and (" " in text or "\n" in text) else "line"
 
 
 def _is_equivalent_code(before: str, after: str, language: str) -> bool:

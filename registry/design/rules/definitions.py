@@ -2,6 +2,7 @@
 
 from ..definitions import files, graphql, proto, routing, schedules, sources
 from ..definitions.syntax_problems import SyntaxProblem
+from ..fields.specs import get_specs
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity
@@ -32,13 +33,11 @@ def check_definition_foreign(place: Place[Definition]) -> RuleResults:
     Remove it, or correct the protocol.
     """
     protocol = place.contract.protocol
-    for name, field_info in Definition.model_fields.items() if protocol else ():
-        extra = field_info.json_schema_extra
-        field_protocol = extra.get("protocol", protocol) if isinstance(extra, dict) else protocol
-        if field_protocol != protocol and getattr(place.part, name):
+    for spec in get_specs(Definition):
+        if spec.protocols and protocol not in (None, *spec.protocols) and getattr(place.part, spec.name):
             yield (
-                name,
-                f"Belongs to {field_protocol}, but the protocol is {protocol}.",
+                spec.name,
+                f"Belongs to {spec.protocols[0]}, but the protocol is {protocol}.",
                 "Remove it, or correct the protocol.",
             )
 

@@ -7,8 +7,8 @@ import pytest
 from console.document.editing import typed_values
 from console.document.nodes import Node
 from console.document.sheet import Sheet
-from console.fields.specs import Spec, get_section_spec, get_specs
-from registry.design.record import SECTIONS, documents
+from registry.design.fields.specs import Spec, get_spec, get_specs
+from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.models import System
 from tests import landscape
 from tests.console.browsing import browse
@@ -170,13 +170,13 @@ def test_systems_of_an_event_are_typed_by_name(draft, ann, typed):
 
 
 def test_every_field_has_an_example_and_at_most_a_short_help() -> None:
-    wrong = [spec.name for spec in iter_specs() if len(spec.help) > 120 or not spec.example]
+    wrong = [spec.name for spec in iter_specs() if len(spec.help) > 120 or spec.example in (None, "")]
     assert wrong == []
 
 
 def iter_specs() -> Iterator[Spec]:
     """Yield the field of each control, by section."""
-    pending = [get_section_spec(section) for section in SECTIONS]
+    pending = [get_spec(DesignRecord, section) for section in SECTIONS]
     while pending:
         spec = pending.pop()
         if spec.kind in ("group", "items"):

@@ -8,7 +8,7 @@ from pydantic import ValidationError, create_model
 
 from console.document.wording import format_value
 from console.fields import quantity_fields
-from console.fields.specs import get_specs
+from registry.design.fields.specs import get_specs
 from registry.design.record import DesignRecord
 from registry.design.record.base import Decimal, Integer, Part, optional_field
 

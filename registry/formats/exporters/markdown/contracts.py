@@ -3,10 +3,11 @@
 import re
 from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import Any, Literal, get_args, get_origin
+from typing import Any
 
+from registry.design.fields.specs import get_specs
 from registry.design.record import DesignRecord, labels
-from registry.design.record.base import Part, get_unit
+from registry.design.record.base import Part
 from registry.design.record.contracts import Authentication, Column, Contract, Definition, Header, Operation, Parameter
 from registry.design.record.policy import (
     LIVE_PARTS,
@@ -287,19 +288,18 @@ def _write_timeouts(timeouts: Timeouts) -> Iterator[str]:
 
 def _list_overrides(part: str, overrides: Part) -> Iterator[tuple[str, str]]:
     """Yield the settings that an environment overrides, such as `Retry: Base delay` and `500 ms`."""
-    for name, info in type(overrides).model_fields.items():
-        if (value := getattr(overrides, name)) in (None, ()):
+    for spec in get_specs(type(overrides)):
+        stored = getattr(overrides, spec.name)
+        if stored in (None, ()):
             continue
-        is_choice = any(get_origin(member) is Literal for member in get_args(info.annotation))
-        formatted: str
-        if isinstance(value, tuple):
-            formatted = join_list(value)
-        elif is_choice:
-            formatted = labels.format_choice(value)
-        else:
-            formatted = _format_scalar(value)
-        unit = get_unit(name, info)
-        yield f"{labels.format_field(part)}: {labels.format_field(name)}", RawMarkdown(f"{formatted} {unit}".strip())
+        # The released format has numbers in the unit in which they are stored.
+        text = _format_scalar(stored)
+        if spec.is_list:
+            text = join_list(stored)
+        elif spec.kind == "choice":
+            text = spec.format_value(stored)
+        label = f"{labels.format_field(part)}: {labels.format_field(spec.name)}"
+        yield label, RawMarkdown(f"{text} {spec.unit}".strip())
 
 
 def _format_scalar(value: Any) -> str:

@@ -2,9 +2,9 @@
 
 import re
 
-from registry.design.record.base import Part
-from registry.design.record.contracts import Contract
-from registry.design.record.policy import Retry
+from ..record.base import Part
+from ..record.contracts import Contract
+from ..record.policy import Retry
 
 CALLS = ("rest", "grpc", "graphql", "websocket", "soap")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
