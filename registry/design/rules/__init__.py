@@ -23,7 +23,7 @@ from . import (  # each import puts its rules on the list
     unread_text,
 )
 from .across import CrossFinding, check_across, survey
-from .base import RULES, Catalog, Place, Rule, check, sort_findings
+from .base import RULES, Catalog, Rule, Scope, check, sort_findings
 from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .impact import Impact, assess_impact
 from .landscape import CROSS_RULES, Landscape

@@ -6,13 +6,13 @@ from ..record.base import format_duration, to_seconds
 from ..record.durations import format_seconds
 from ..record.findings import Severity
 from ..record.sla import ServiceLevels
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 
 MONTH = 30 * 86_400
 
 
 @rule("rto-breaks-availability", Severity.HINT, "One outage exceeds the monthly downtime", on=ServiceLevels)
-def check_rto_breaks_availability(place: Place[ServiceLevels]) -> RuleResults:
+def check_rto_breaks_availability(scope: Scope[ServiceLevels]) -> RuleResults:
     """The availability limits the total downtime of a month, and the RTO limits a single outage. If one outage as long
     as the RTO uses more than the whole month's downtime, the two contradict each other.
 
@@ -20,8 +20,8 @@ def check_rto_breaks_availability(place: Place[ServiceLevels]) -> RuleResults:
 
     Shorten the RTO, or promise a lower availability.
     """
-    rto = place.part.rto
-    share = place.part.availability_percent
+    rto = scope.part.rto
+    share = scope.part.availability_percent
     if rto is None or share is None:
         return
     allowed_seconds = int(MONTH * (100 - Decimal(share)) / 100)

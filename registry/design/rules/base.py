@@ -58,7 +58,7 @@ class Catalog:
 
 
 @dataclass(frozen=True, slots=True)
-class Place(Generic[P]):
+class Scope(Generic[P]):
     """A part, and what stands around it."""
 
     part: P
@@ -93,7 +93,7 @@ class Rule:
     help: str
     part: str
     check: Callable[..., Iterator[Any]]
-    """Asked about a place; of rules across integrations, about a landscape and one record in it."""
+    """Asked about a scope; of rules across integrations, about a landscape and one record in it."""
     is_checklist: bool = False
     """Whether it only finds what is not stated yet. That blocks nothing unless completeness is required."""
     codes: tuple[str, ...] = ()
@@ -116,11 +116,11 @@ def add(rule: Rule, *parts: type[Part]) -> None:
 
 def rule(
     code: str, severity: Severity, title: str, *, on: type[P] | tuple[type[P], ...], is_checklist: bool = False
-) -> Callable[[Callable[[Place[P]], RuleResults]], Callable[[Place[P]], RuleResults]]:
+) -> Callable[[Callable[[Scope[P]], RuleResults]], Callable[[Scope[P]], RuleResults]]:
     """Make a function a rule on every part of a type. Its docstring is the rule's help page."""
     parts = on if isinstance(on, tuple) else (on,)
 
-    def register(check: Callable[[Place[P]], RuleResults]) -> Callable[[Place[P]], RuleResults]:
+    def register(check: Callable[[Scope[P]], RuleResults]) -> Callable[[Scope[P]], RuleResults]:
         names = ", ".join(part.__name__ for part in parts)
         add(Rule(code, severity, title, extract_help(check), names, check, is_checklist), *parts)
         return check
@@ -130,7 +130,7 @@ def rule(
 
 def merged_rule(
     title: str, *, on: type[P] | tuple[type[P], ...], errors: str = "", warnings: str = "", hints: str = ""
-) -> Callable[[Callable[[Place[P]], MergedResults]], None]:
+) -> Callable[[Callable[[Scope[P]], MergedResults]], None]:
     """Make a function one rule with several codes, which are separated by spaces. Justifications, filters and reports
     refer to codes, so each case keeps its own.
     """
@@ -139,7 +139,7 @@ def merged_rule(
     code_lists = zip(Severity, (errors, warnings, hints), strict=True)
     severities = {code: severity for severity, codes in code_lists for code in codes.split()}
 
-    def register(check: Callable[[Place[P]], MergedResults]) -> None:
+    def register(check: Callable[[Scope[P]], MergedResults]) -> None:
         for position, (code, severity) in enumerate(severities.items()):
             entry = Rule(code, severity, title, extract_help(check), names, check, codes=tuple(severities))
             add(entry, *(() if position else parts))
@@ -157,13 +157,13 @@ def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]
     """Everything the rules say about a record, in the document's order."""
     twins: dict[Finding, Finding | None] = {}
     with limit_validation():
-        for place in iter_places(record, catalog):
-            for part_rule in _BY_PART.get(type(place.part), ()):
-                for outcome in part_rule.check(place):
-                    twin = None if place.common is None else _build_finding(part_rule, place.common, outcome)
-                    finding = _build_finding(part_rule, place.pointer, outcome)
+        for scope in iter_scopes(record, catalog):
+            for part_rule in _BY_PART.get(type(scope.part), ()):
+                for outcome in part_rule.check(scope):
+                    twin = None if scope.common is None else _build_finding(part_rule, scope.common, outcome)
+                    finding = _build_finding(part_rule, scope.pointer, outcome)
                     if isinstance(outcome[-1], Repair):
-                        finding = replace(finding, repair=locate_repair(outcome[-1], record, place.pointer))
+                        finding = replace(finding, repair=locate_repair(outcome[-1], record, scope.pointer))
                     twins[finding] = twin
     # A finding that applies everywhere is not repeated for each environment.
     findings = [finding for finding, twin in twins.items() if twin not in twins]
@@ -199,7 +199,7 @@ def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Findin
     )
 
 
-def iter_places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Place[Part]]:
+def iter_scopes(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Scope[Part]]:
     """Every part of a record. A policy comes once as written and once more for each environment and operation."""
     contract = NO_CONTRACT
     skipped = None
@@ -210,40 +210,40 @@ def iter_places(record: DesignRecord, catalog: Catalog | None = None) -> Iterato
             contract = NO_CONTRACT
         if skipped is not None and pointer.startswith(skipped):
             continue
-        yield Place(part, pointer, record, catalog, contract)
+        yield Scope(part, pointer, record, catalog, contract)
         if isinstance(part, EnvironmentPolicy | OperationPolicy):
             skipped = pointer + "."
         elif isinstance(part, Policy):
-            yield from _iter_environment_places(Place(part, pointer, record, catalog, contract))
-            yield from _iter_operation_places(Place(part, pointer, record, catalog, contract))
+            yield from _iter_environment_scopes(Scope(part, pointer, record, catalog, contract))
+            yield from _iter_operation_scopes(Scope(part, pointer, record, catalog, contract))
 
 
-def _iter_operation_places(place: Place[Policy]) -> Iterator[Place[Part]]:
-    operations = place.part.operations
+def _iter_operation_scopes(scope: Scope[Policy]) -> Iterator[Scope[Part]]:
+    operations = scope.part.operations
     for step, overrides in zip(pointers.list_item_steps(operations), operations, strict=True):
-        contract = narrow_to_operation(place.contract, overrides)
-        root = f"{place.pointer}.operations{step}"
-        yield Place(contract.policy, root, place.record, place.catalog, contract, place.pointer)
+        contract = narrow_to_operation(scope.contract, overrides)
+        root = f"{scope.pointer}.operations{step}"
+        yield Scope(contract.policy, root, scope.record, scope.catalog, contract, scope.pointer)
         for name in OPERATION_PARTS:
             part = getattr(contract.policy, name)
-            common = f"{place.pointer}.{name}"
-            yield Place(part, f"{root}.{name}", place.record, place.catalog, contract, common)
+            common = f"{scope.pointer}.{name}"
+            yield Scope(part, f"{root}.{name}", scope.record, scope.catalog, contract, common)
 
 
-def _iter_environment_places(place: Place[Policy]) -> Iterator[Place[Part]]:
-    policy = place.part
+def _iter_environment_scopes(scope: Scope[Policy]) -> Iterator[Scope[Part]]:
+    policy = scope.part
     seen = set()
     for step, overrides in zip(pointers.list_item_steps(policy.environments), policy.environments, strict=True):
         if overrides.environment is None or overrides.environment in seen:
             continue
         seen.add(overrides.environment)
-        root = f"{place.pointer}.environments{step}"
+        root = f"{scope.pointer}.environments{step}"
         merged_policy = policy.for_environment(overrides.environment).model_copy(update={"operations": ()})
         for pointer, part in pointers.walk(merged_policy):
             part_pointer, common = (
-                pointers.join(prefix, pointer) if pointer else prefix for prefix in (root, place.pointer)
+                pointers.join(prefix, pointer) if pointer else prefix for prefix in (root, scope.pointer)
             )
-            yield Place(part, part_pointer, place.record, place.catalog, place.contract, common)
+            yield Scope(part, part_pointer, scope.record, scope.catalog, scope.contract, common)
 
 
 class _Positions:

@@ -23,7 +23,7 @@ from ..record.saga import Saga, SagaStep
 from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
-from .base import NO_CONTRACT, Place, Rule, RuleResults, add, rule
+from .base import NO_CONTRACT, Rule, RuleResults, Scope, add, rule
 from .testing import FAILURES
 
 CRITICALITIES = ("critical", "high", "medium", "low")
@@ -47,7 +47,7 @@ _AMBIGUOUS_FIELDS = (
 """Fields that several parts have, or that mean nothing without their part."""
 
 
-def _applies_always(place: Place[Part]) -> bool:
+def _applies_always(scope: Scope[Part]) -> bool:
     return True
 
 
@@ -63,100 +63,100 @@ class Requirement:
     levels: str
     """E error, W warning, H hint, - nothing: for critical, high, medium, low."""
     reason: str
-    only: Callable[[Place[Part]], bool] = _applies_always
+    only: Callable[[Scope[Part]], bool] = _applies_always
     """Where it applies; the function's docstring says so on the help page."""
 
 
-def _is_call(place: Place[Part]) -> bool:
+def _is_call(scope: Scope[Part]) -> bool:
     """contracts over REST, gRPC, GraphQL or SOAP"""
-    return place.contract.protocol in CALL_PROTOCOLS
+    return scope.contract.protocol in CALL_PROTOCOLS
 
 
-def _has_token_endpoint(place: Place[Part]) -> bool:
+def _has_token_endpoint(scope: Scope[Part]) -> bool:
     """contracts with OAuth 2 client credentials"""
-    return place.contract.authentication.type == "oauth2_client_credentials"
+    return scope.contract.authentication.type == "oauth2_client_credentials"
 
 
-def _has_secret(place: Place[Part]) -> bool:
+def _has_secret(scope: Scope[Part]) -> bool:
     """contracts with a credential"""
-    return place.contract.authentication.type not in (None, "none", "managed_identity")
+    return scope.contract.authentication.type not in (None, "none", "managed_identity")
 
 
-def _is_retried(place: Place[Part]) -> bool:
+def _is_retried(scope: Scope[Part]) -> bool:
     """calls that are retried"""
-    return isinstance(place.part, Retry) and bool(place.part.max_retries) and _is_call(place)
+    return isinstance(scope.part, Retry) and bool(scope.part.max_retries) and _is_call(scope)
 
 
-def _is_retried_over_http(place: Place[Part]) -> bool:
+def _is_retried_over_http(scope: Scope[Part]) -> bool:
     """calls over HTTP that are retried"""
-    return _is_retried(place) and place.contract.protocol in HTTP
+    return _is_retried(scope) and scope.contract.protocol in HTTP
 
 
-def _build_protocol_filter(*protocols: str) -> Callable[[Place[Part]], bool]:
-    def has_protocol(place: Place[Part]) -> bool:
-        return place.contract.protocol in protocols
+def _build_protocol_filter(*protocols: str) -> Callable[[Scope[Part]], bool]:
+    def has_protocol(scope: Scope[Part]) -> bool:
+        return scope.contract.protocol in protocols
 
     has_protocol.__doc__ = f"contracts over {' or '.join(map(labels.format_choice, protocols))}"
     return has_protocol
 
 
-def _build_field_filter(description: str, *names: str, among: tuple[str, ...] = ()) -> Callable[[Place[Part]], bool]:
+def _build_field_filter(description: str, *names: str, among: tuple[str, ...] = ()) -> Callable[[Scope[Part]], bool]:
     """Select the parts that state one of these fields, if `among` is given with one of its values."""
 
-    def has_field(place: Place[Part]) -> bool:
-        stated = [getattr(place.part, name) for name in names]
+    def has_field(scope: Scope[Part]) -> bool:
+        stated = [getattr(scope.part, name) for name in names]
         return any(choice in among if among else not _is_absent(choice) for choice in stated)
 
     has_field.__doc__ = description
     return has_field
 
 
-def _calculates_delays(place: Place[Part]) -> bool:
+def _calculates_delays(scope: Scope[Part]) -> bool:
     """retries with exponential or fixed delays"""
-    retry = place.part
+    retry = scope.part
     return isinstance(retry, Retry) and bool(retry.max_retries) and retry.strategy in ("exponential", "fixed")
 
 
-def _may_lose_nothing(place: Place[Part]) -> bool:
+def _may_lose_nothing(scope: Scope[Part]) -> bool:
     """topics of integrations with an RPO of 0"""
-    rpo = place.record.sla.rpo
-    return rpo is not None and to_seconds(rpo) == 0 and _is_partitioned(place)
+    rpo = scope.record.sla.rpo
+    return rpo is not None and to_seconds(rpo) == 0 and _is_partitioned(scope)
 
 
-def _has_exchange(place: Place[Part]) -> bool:
+def _has_exchange(scope: Scope[Part]) -> bool:
     """contracts over AMQP with an exchange"""
-    return place.contract.protocol == "amqp" and place.contract.definition.exchange is not None
+    return scope.contract.protocol == "amqp" and scope.contract.definition.exchange is not None
 
 
-def _takes_no_dead_letters(place: Place[Part]) -> bool:
+def _takes_no_dead_letters(scope: Scope[Part]) -> bool:
     """topics that don't receive dead letters"""
-    targets = {topic.dead_letter for topic in place.record.topics} | {place.record.topology.dead_letter_queue}
-    return isinstance(place.part, Topic) and place.part.name not in targets - {None}
+    targets = {topic.dead_letter for topic in scope.record.topics} | {scope.record.topology.dead_letter_queue}
+    return isinstance(scope.part, Topic) and scope.part.name not in targets - {None}
 
 
-def _is_partitioned(place: Place[Part]) -> bool:
+def _is_partitioned(scope: Scope[Part]) -> bool:
     """topics, not queues"""
-    return isinstance(place.part, Topic) and place.part.kind != "queue"
+    return isinstance(scope.part, Topic) and scope.part.kind != "queue"
 
 
-def _has_later_step(place: Place[Part]) -> bool:
+def _has_later_step(scope: Scope[Part]) -> bool:
     """steps before the last one"""
-    return place.part is not place.record.saga.steps[-1]
+    return scope.part is not scope.record.saga.steps[-1]
 
 
-def _deduplicates(place: Place[Part]) -> bool:
+def _deduplicates(scope: Scope[Part]) -> bool:
     """integrations that deduplicate"""
-    return isinstance(place.part, Deduplication) and place.part.strategy not in (None, "none")
+    return isinstance(scope.part, Deduplication) and scope.part.strategy not in (None, "none")
 
 
-def _needs_tracing(place: Place[Part]) -> bool:
+def _needs_tracing(scope: Scope[Part]) -> bool:
     """critical and high integrations, and others with tracing"""
-    return place.record.overview.criticality in CRITICALITIES[:2] or bool(place.record.monitoring.tracing.headers)
+    return scope.record.overview.criticality in CRITICALITIES[:2] or bool(scope.record.monitoring.tracing.headers)
 
 
-def _uses_broker(place: Place[Part]) -> bool:
+def _uses_broker(scope: Scope[Part]) -> bool:
     """integrations that use more than a WebSocket or webhooks"""
-    record = place.record
+    record = scope.record
     if record.topics or any(event.topic or not event.webhook for event in record.events):
         return True
     protocols = {contract.protocol for contract in record.contracts}
@@ -371,35 +371,35 @@ def get_severity(requirement: Requirement, record: DesignRecord, contract: Contr
     return _SEVERITIES.get(requirement.levels[CRITICALITIES.index(criticality or "low")])
 
 
-def _check_requirement(requirement: Requirement, place: Place[Part]) -> RuleResults:
-    severity = get_severity(requirement, place.record, place.contract)
-    if severity is None or not requirement.only(place):
+def _check_requirement(requirement: Requirement, scope: Scope[Part]) -> RuleResults:
+    severity = get_severity(requirement, scope.record, scope.contract)
+    if severity is None or not requirement.only(scope):
         return
     for name in requirement.fields:
-        if not _is_absent(getattr(place.part, name)) or _is_exempt(place, name):
+        if not _is_absent(getattr(scope.part, name)) or _is_exempt(scope, name):
             continue
-        if place.requires_details or not _is_detail(requirement, place, name):
+        if scope.requires_details or not _is_detail(requirement, scope, name):
             yield name, _describe_absence(requirement.part, name), _suggest_fix(requirement.part, name), severity
 
 
-def _is_detail(requirement: Requirement, place: Place[Part], name: str) -> bool:
+def _is_detail(requirement: Requirement, scope: Scope[Part], name: str) -> bool:
     """Whether the template has no blank for this field in this place."""
     if requirement.code in ESSENTIAL:
         return False
     if requirement.code in DETAILS:
         return True
-    if place.contract.protocol == "grpc" and place.contract.name != place.record.contracts[0].name:
+    if scope.contract.protocol == "grpc" and scope.contract.name != scope.record.contracts[0].name:
         # Of a further contract over gRPC, the template shows only the service definition.
         return name != "proto"
-    if isinstance(place.part, Topic):
-        is_in_topology = name == "dead_letter" and place.record.topology.dead_letter_queue is not None
-        return is_in_topology or not _takes_no_dead_letters(place)
-    return isinstance(place.part, Deduplication) and name == "store"
+    if isinstance(scope.part, Topic):
+        is_in_topology = name == "dead_letter" and scope.record.topology.dead_letter_queue is not None
+        return is_in_topology or not _takes_no_dead_letters(scope)
+    return isinstance(scope.part, Deduplication) and name == "store"
 
 
-def _is_exempt(place: Place[Part], name: str) -> bool:
+def _is_exempt(scope: Scope[Part], name: str) -> bool:
     """Whether another field makes this one unnecessary."""
-    part = place.part
+    part = scope.part
     if isinstance(part, Note):
         return part.about is not None
     if isinstance(part, Operation):
@@ -409,7 +409,7 @@ def _is_exempt(place: Place[Part], name: str) -> bool:
     if isinstance(part, Scenario):
         return name == "how_verified" and part.title in {failure.title for failure in FAILURES}
     if isinstance(part, AlertRoute) and name == "escalation":
-        routes = place.record.monitoring.alert_routes
+        routes = scope.record.monitoring.alert_routes
         return any(route.escalation for route in routes if route.condition == part.condition)
     if isinstance(part, Event) and name == "data_schema":
         return bool(part.avro_schema or part.proto_schema)
@@ -418,13 +418,13 @@ def _is_exempt(place: Place[Part], name: str) -> bool:
     if isinstance(part, CircuitBreaker) and part.consecutive_failures is not None:
         needs_window = part.failure_percent is not None or part.slow_calls_percent is not None
         return name == "failure_percent" or (name == "window_seconds" and not needs_window)
-    return _is_team_of_external_system(place, name)
+    return _is_team_of_external_system(scope, name)
 
 
-def _is_team_of_external_system(place: Place[Part], name: str) -> bool:
-    if name != "team" or place.catalog is None or not isinstance(place.part, Party):
+def _is_team_of_external_system(scope: Scope[Part], name: str) -> bool:
+    if name != "team" or scope.catalog is None or not isinstance(scope.part, Party):
         return False
-    return place.part.system in place.catalog.external_systems
+    return scope.part.system in scope.catalog.external_systems
 
 
 def _is_absent(value: object) -> bool:
@@ -506,7 +506,7 @@ for _requirement in REQUIREMENTS:
 
 
 @rule("side-missing", Severity.ERROR, "Consumer or provider missing", on=DesignRecord)
-def check_side_missing(place: Place[DesignRecord]) -> RuleResults:
+def check_side_missing(scope: Scope[DesignRecord]) -> RuleResults:
     """An integration has a consumer and a provider, and the team leads of both sign its design record.
 
     Bad: one party, order-service, as consumer. Good: order-service as consumer and payment-service as provider.
@@ -514,7 +514,7 @@ def check_side_missing(place: Place[DesignRecord]) -> RuleResults:
     Add a party with the missing role. If a system is both consumer and provider, create two integrations, one for each
     direction.
     """
-    roles = {party.role for party in place.record.parties}
+    roles = {party.role for party in scope.record.parties}
     for role in ("consumer", "provider"):
         if role not in roles:
             yield "parties", f"No party is the {role}.", f"Add the {role}: its system, team and contact."

@@ -11,7 +11,7 @@ from ..record.derived_values import list_named_operations
 from ..record.documents import dump
 from ..record.findings import Repair, Severity
 from ..record.testing import Pact
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .completeness import CRITICALITIES
 from .repairs import set_value
 from .retry import UNSAFE_METHODS, join_with_and
@@ -26,7 +26,7 @@ FIXED_CREDENTIALS = ("api_key", "basic", "mtls", "hmac_signature", "ssh_key", "n
 
 
 @rule("protocol-unfit", Severity.WARNING, "The protocol does not fit the type", on=Contract)
-def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
+def check_protocol_mismatch(scope: Scope[Contract]) -> RuleResults:
     """The type of the integration determines which fields are required. If the type is wrong, the wrong fields are
     checked.
 
@@ -34,8 +34,8 @@ def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
 
     Correct the type or the protocol.
     """
-    kind = place.record.overview.type
-    protocol = place.part.protocol
+    kind = scope.record.overview.type
+    protocol = scope.part.protocol
     mismatches = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
     if kind is not None and protocol in mismatches.get(kind, ()):
         kind_name, protocol_name = labels.format_choice(kind).lower(), labels.format_choice(protocol)
@@ -47,7 +47,7 @@ def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
 
 
 @rule("file-contract-missing", Severity.WARNING, "File-based without a file contract", on=DesignRecord)
-def check_file_contract_missing(place: Place[DesignRecord]) -> RuleResults:
+def check_file_contract_missing(scope: Scope[DesignRecord]) -> RuleResults:
     """A file-based integration needs a contract with the protocol “file”, which states the file name pattern, format,
     location and schedule.
 
@@ -55,7 +55,7 @@ def check_file_contract_missing(place: Place[DesignRecord]) -> RuleResults:
 
     Add the contract, or correct the type.
     """
-    record = place.record
+    record = scope.record
     protocols = {contract.protocol for contract in record.contracts}
     if record.overview.type == "file_based" and record.contracts and not protocols & {"file", None}:
         message = "The integration is file-based, but has no contract for files."
@@ -63,7 +63,7 @@ def check_file_contract_missing(place: Place[DesignRecord]) -> RuleResults:
 
 
 @rule("protocol-unchecked", Severity.HINT, "A protocol whose details are not checked", on=Contract)
-def check_protocol_unchecked(place: Place[Contract]) -> RuleResults:
+def check_protocol_unchecked(scope: Scope[Contract]) -> RuleResults:
     """For SOAP, databases and other protocols, the registry doesn't read the definition, so it can't check it, compare
     it or test the provider. SDKs and proxies only apply settings to calls over HTTP and gRPC, which includes SOAP.
 
@@ -71,7 +71,7 @@ def check_protocol_unchecked(place: Place[Contract]) -> RuleResults:
 
     Describe the details in a note, or attach the WSDL or the schema. Reviewers then see when they change.
     """
-    protocol = place.part.protocol
+    protocol = scope.part.protocol
     if protocol == "soap":
         yield "protocol", "SOAP operations and faults are not checked or compared.", "Attach the WSDL."
     elif protocol in ("database", "other"):
@@ -80,7 +80,7 @@ def check_protocol_unchecked(place: Place[Contract]) -> RuleResults:
 
 
 @rule("contract-more-critical", Severity.ERROR, "A contract that demands more than its integration", on=Contract)
-def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
+def check_contract_more_critical(scope: Scope[Contract]) -> RuleResults:
     """Approval rules, overrides and review dates go by the criticality of the integration, so no contract can have a
     higher one.
 
@@ -88,7 +88,7 @@ def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
 
     Raise the criticality of the integration, and state the lower one on its other contracts.
     """
-    contract_level, integration_level = place.part.criticality, place.record.overview.criticality
+    contract_level, integration_level = scope.part.criticality, scope.record.overview.criticality
     if integration_level and contract_level in CRITICALITIES[: CRITICALITIES.index(integration_level)]:
         message = f"The contract is {contract_level}, but the integration is {integration_level}."
         repair = set_value(f"Make the integration {contract_level}", "/overview.criticality", contract_level)
@@ -96,14 +96,14 @@ def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
 
 
 @merged_rule("The same system on both sides", on=(Contract, Pact), errors="same-system-twice pact-one-side")
-def check_same_system_twice(place: Place[Part]) -> MergedResults:
+def check_same_system_twice(scope: Scope[Part]) -> MergedResults:
     """A contract or a Pact is between two systems. If both are the same, no one signs or tests for the other side.
 
     Bad: consumer order-service, provider order-service. Good: consumer order-service, provider payment-service.
 
     Correct one of them.
     """
-    sides = place.part
+    sides = scope.part
     assert isinstance(sides, Contract | Pact)
     if sides.consumer is not None and sides.consumer == sides.provider:
         code = "pact-one-side" if isinstance(sides, Pact) else "same-system-twice"
@@ -115,7 +115,7 @@ def check_same_system_twice(place: Place[Part]) -> MergedResults:
     on=Contract,
     warnings="idempotency-header-twice idempotency-header-unstated idempotency-header-unsent idempotency-denied",
 )
-def check_idempotency_header(place: Place[Contract]) -> MergedResults:
+def check_idempotency_header(scope: Scope[Contract]) -> MergedResults:
     """Libraries read the header's name from the contract, and the key only protects calls that contain it. If the
     contract and its operations disagree, the provider doesn't find the key, and a retry can cause a second payment.
 
@@ -124,8 +124,8 @@ def check_idempotency_header(place: Place[Contract]) -> MergedResults:
 
     Use one name everywhere. Idempotency-Key is the name in the IETF draft.
     """
-    header, path = place.part.idempotency_header, "idempotency_header"
-    names = list(dict.fromkeys(_iter_idempotency_headers(place.part)))
+    header, path = scope.part.idempotency_header, "idempotency_header"
+    names = list(dict.fromkeys(_iter_idempotency_headers(scope.part)))
     if header is None:
         if names:
             message = f"An operation sends {join_with_and(names)}, but the contract names no idempotency header."
@@ -135,10 +135,10 @@ def check_idempotency_header(place: Place[Contract]) -> MergedResults:
     for name in names:
         if name.lower() != header.lower():
             message = f"The contract says {header}, an operation says {name}."
-            yield "idempotency-header-twice", path, message, "Use one name.", _rename_headers(place.part, name)
-    decided_names = {policy.operation for policy in place.part.policy.operations if policy.idempotent is False}
-    steps = pointers.list_item_steps(place.part.operations)
-    for step, operation in zip(steps, list_named_operations(place.part), strict=True):
+            yield "idempotency-header-twice", path, message, "Use one name.", _rename_headers(scope.part, name)
+    decided_names = {policy.operation for policy in scope.part.policy.operations if policy.idempotent is False}
+    steps = pointers.list_item_steps(scope.part.operations)
+    for step, operation in zip(steps, list_named_operations(scope.part), strict=True):
         if operation.name in decided_names:
             continue
         sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
@@ -148,7 +148,7 @@ def check_idempotency_header(place: Place[Contract]) -> MergedResults:
             headers = [*dump(operation.headers), {"name": header}]
             repair = set_value(f"Send {header}", f"operations{step}.headers", headers)
             yield "idempotency-header-unsent", path, message, f"Add {header} to its headers.", repair
-    if place.part.idempotent is False:
+    if scope.part.idempotent is False:
         message = f"Marked as not idempotent, but {header} is the idempotency header."
         yield "idempotency-denied", "idempotent", message, "Correct one of the two."
 
@@ -174,7 +174,7 @@ def _iter_idempotency_headers(contract: Contract) -> Iterator[str]:
 
 
 @merged_rule("Weak authentication", on=Authentication, warnings="authentication-none", hints="authentication-basic")
-def check_weak_authentication(place: Place[Authentication]) -> MergedResults:
+def check_weak_authentication(scope: Scope[Authentication]) -> MergedResults:
     """Without authentication, anyone on the network can call the provider, also on a private one. Basic authentication
     sends a password that doesn't expire with every call, so it can end up in proxies and logs.
 
@@ -182,15 +182,15 @@ def check_weak_authentication(place: Place[Authentication]) -> MergedResults:
 
     Use tokens or mutual TLS, or explain when you submit why none is needed.
     """
-    if place.part.type == "none":
+    if scope.part.type == "none":
         fix = "Choose a method, or explain why none is needed."
         yield "authentication-none", "type", "Calls are not authenticated.", fix
-    if place.part.type == "basic":
+    if scope.part.type == "basic":
         yield "authentication-basic", "type", "The password is sent with every call.", "Prefer tokens or mutual TLS."
 
 
 @rule("authentication-header", Severity.WARNING, "The header does not fit the method", on=Authentication)
-def check_authentication_header(place: Place[Authentication]) -> RuleResults:
+def check_authentication_header(scope: Scope[Authentication]) -> RuleResults:
     """JWTs and OAuth tokens are sent as Authorization: Bearer. An API key is sent in a separate header, which must be
     named.
 
@@ -198,7 +198,7 @@ def check_authentication_header(place: Place[Authentication]) -> RuleResults:
 
     State the header that matches the method.
     """
-    auth = place.part
+    auth = scope.part
     bears_token = auth.type in ("bearer_jwt", "oauth2_client_credentials")
     if bears_token and auth.header and not re.match(r"authorization\s*(:\s*bearer|$)", auth.header, re.IGNORECASE):
         yield "header", f"Bearer tokens are not sent in {auth.header}.", "Write Authorization: Bearer <token>."
@@ -207,21 +207,21 @@ def check_authentication_header(place: Place[Authentication]) -> RuleResults:
 
 
 @rule("bearer-header-unused", Severity.HINT, "A Bearer header without a token", on=Authentication)
-def check_bearer_header_unused(place: Place[Authentication]) -> RuleResults:
+def check_bearer_header_unused(scope: Scope[Authentication]) -> RuleResults:
     """A header that remains from another method tells developers to send a token that doesn't exist.
 
     Bad: Basic with Authorization: Bearer <token>. Good: Authorization: Basic <credentials>.
 
     Correct the header, or remove it.
     """
-    auth = place.part
+    auth = scope.part
     methods = {auth.type, auth.second_type} - {None}
     if methods and methods <= {"basic", "mtls", "ssh_key", "none"} and "bearer" in (auth.header or "").lower():
         yield "header", "This method sends no Bearer token.", "Correct the header, or remove it."
 
 
 @merged_rule("Long-lived credentials", on=Authentication, warnings="rotation-slow token-outlives-key token-long-lived")
-def check_lifetimes(place: Place[Authentication]) -> MergedResults:
+def check_lifetimes(scope: Scope[Authentication]) -> MergedResults:
     """Anyone who finds a key or a token can use it until it is replaced or expires. If tokens are valid for longer than
     a key, they are refused early, or the old key must stay valid and replacing it has no effect.
 
@@ -229,7 +229,7 @@ def check_lifetimes(place: Place[Authentication]) -> MergedResults:
 
     Replace keys at least once a year, ideally automatically, and let tokens live for hours at most.
     """
-    period, lifetime = place.part.rotation_period, place.part.token_lifetime
+    period, lifetime = scope.part.rotation_period, scope.part.token_lifetime
     if period is not None and to_seconds(period) > YEAR:
         message = f"Credentials change every {format_duration(period)}."
         yield "rotation-slow", "rotation_period", message, "Change them every 90 days."
@@ -243,14 +243,14 @@ def check_lifetimes(place: Place[Authentication]) -> MergedResults:
 
 
 @rule("plain-http", Severity.WARNING, "Credentials over plain HTTP", on=Contract)
-def check_plain_http(place: Place[Contract]) -> RuleResults:
+def check_plain_http(scope: Scope[Contract]) -> RuleResults:
     """With http://, anyone on the network path can read the token and change the response.
 
     Bad: http://payments.example.com. Good: https://payments.example.com. On localhost plain HTTP is fine.
 
     Use https. Plain HTTP is allowed for localhost.
     """
-    contract = place.part
+    contract = scope.part
     steps = pointers.list_item_steps(contract.base_urls)
     addresses = [
         (f"base_urls{step}.url", base_url.url) for step, base_url in zip(steps, contract.base_urls, strict=True)
@@ -261,21 +261,21 @@ def check_plain_http(place: Place[Contract]) -> RuleResults:
 
 
 @rule("base-url-form", Severity.ERROR, "A base URL without a scheme", on=BaseUrl)
-def check_base_url_form(place: Place[BaseUrl]) -> RuleResults:
+def check_base_url_form(scope: Scope[BaseUrl]) -> RuleResults:
     """Only gRPC names a server by host and port alone. Other clients need to know whether to use TLS.
 
     Bad: REST at payments.example.com:8443. Good: https://payments.example.com:8443.
 
     Start the address with https:// or http://.
     """
-    url = place.part.url
-    if url and "://" not in url and place.contract.protocol not in ("grpc", None):
+    url = scope.part.url
+    if url and "://" not in url and scope.contract.protocol not in ("grpc", None):
         repair = set_value("Add https://", "url", f"https://{url}")
         yield "url", f"{url[:200]} is not a URL.", "Start with https:// or http://.", repair
 
 
 @rule("base-url-shared", Severity.WARNING, "Two environments share one address", on=Contract)
-def check_base_url_shared(place: Place[Contract]) -> RuleResults:
+def check_base_url_shared(scope: Scope[Contract]) -> RuleResults:
     """If staging calls the production address, tests make real payments.
 
     Bad: staging and production both at https://payments.example.com. Good: staging at
@@ -283,14 +283,14 @@ def check_base_url_shared(place: Place[Contract]) -> RuleResults:
 
     Give each environment its own URL.
     """
-    counts = Counter(base_url.url.rstrip("/").lower() for base_url in place.part.base_urls if base_url.url)
+    counts = Counter(base_url.url.rstrip("/").lower() for base_url in scope.part.base_urls if base_url.url)
     for url, count in counts.items():
         if count > 1:
             yield "base_urls", f"{count} environments use {url}.", "Give each environment its own URL."
 
 
 @rule("settings-undistinguished", Severity.HINT, "Same settings in test environments and production", on=Contract)
-def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
+def check_settings_undistinguished(scope: Scope[Contract]) -> RuleResults:
     """Limits, timeouts and breakers are designed for production traffic. A smaller staging provider may need different
     values. Without them, staging gets the values of production.
 
@@ -298,15 +298,15 @@ def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
 
     State the differences for each environment below the policy. If there are none, no change is needed.
     """
-    environments = [base_url.environment for base_url in place.part.base_urls if base_url.environment]
-    is_important = (place.contract.criticality or place.record.overview.criticality) in ("critical", "high")
-    if place.requires_details and is_important and len(environments) > 1 and not place.part.policy.environments:
+    environments = [base_url.environment for base_url in scope.part.base_urls if base_url.environment]
+    is_important = (scope.contract.criticality or scope.record.overview.criticality) in ("critical", "high")
+    if scope.requires_details and is_important and len(environments) > 1 and not scope.part.policy.environments:
         message = f"{join_with_and(environments)} have the same limits and timeouts."
         yield "policy.environments", message, "State the differences, or ignore this if there are none."
 
 
 @rule("error-rows-overlap", Severity.WARNING, "Two rows for one status", on=Contract)
-def check_error_rows_overlap(place: Place[Contract]) -> RuleResults:
+def check_error_rows_overlap(scope: Scope[Contract]) -> RuleResults:
     """A row for one status takes precedence over a range. If two ranges contain the same status and state different
     actions, it is undefined which one applies.
 
@@ -314,8 +314,8 @@ def check_error_rows_overlap(place: Place[Contract]) -> RuleResults:
 
     Change the ranges so that they don't overlap, or add a row for the shared status.
     """
-    exact = {row.status for row in place.part.errors}
-    ranges = [row for row in place.part.errors if row.status and re.fullmatch(r"\d.*\D.*", row.status)]
+    exact = {row.status for row in scope.part.errors}
+    ranges = [row for row in scope.part.errors if row.status and re.fullmatch(r"\d.*\D.*", row.status)]
     for status in range(100, 600) if len(ranges) > 1 else ():
         rows = [row for row in ranges if row.covers(status)]
         if str(status) not in exact and len({row.action for row in rows}) > 1:
@@ -325,7 +325,7 @@ def check_error_rows_overlap(place: Place[Contract]) -> RuleResults:
 
 
 @rule("error-action-unfit", Severity.WARNING, "Ineffective action", on=ErrorRow)
-def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
+def check_error_action_ineffective(scope: Scope[ErrorRow]) -> RuleResults:
     """A 4xx status means that the request is wrong, so repeating it fails again. New credentials only help with 401,
     and duplicates are reported with 409.
 
@@ -334,15 +334,15 @@ def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
 
     Choose an action that can solve the problem.
     """
-    status = place.part.status or ""
-    action = place.part.action
+    status = scope.part.status or ""
+    action = scope.part.action
     if not status[:1].isdigit() or action not in (
         *ASK_FOR_RETRY,
         "refresh_credentials_and_retry_once",
         "skip_as_duplicate",
     ):
         return
-    covered = [code for code in range(400, 600) if place.part.covers(code)]
+    covered = [code for code in range(400, 600) if scope.part.covers(code)]
     client_only = bool(covered) and all(code < 500 and code not in RETRYABLE for code in covered)
     if action in ASK_FOR_RETRY and client_only:
         message = f"{status} means that the request is wrong, but it is retried."
@@ -354,7 +354,7 @@ def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
 
 
 @rule("refresh-impossible", Severity.WARNING, "Credentials that cannot be refreshed", on=Contract)
-def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
+def check_refresh_impossible(scope: Scope[Contract]) -> RuleResults:
     """A new token can be requested, but an API key, a password or a certificate can't. The retry sends the same
     credential and fails again. The template's own row, 401 UNAUTHORIZED, is always accepted.
 
@@ -362,10 +362,10 @@ def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
 
     Change the action, or use tokens.
     """
-    kind = place.part.authentication.type
-    if not {kind, place.part.authentication.second_type or kind} <= set(FIXED_CREDENTIALS):
+    kind = scope.part.authentication.type
+    if not {kind, scope.part.authentication.second_type or kind} <= set(FIXED_CREDENTIALS):
         return
-    for row in place.part.errors:
+    for row in scope.part.errors:
         if row.action == "refresh_credentials_and_retry_once" and not is_standard_refresh(row):
             yield (
                 "errors",
@@ -376,7 +376,7 @@ def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
 
 
 @rule("errors-uncovered", Severity.HINT, "Unhandled responses", on=Contract, is_checklist=True)
-def check_errors_uncovered(place: Place[Contract]) -> RuleResults:
+def check_errors_uncovered(scope: Scope[Contract]) -> RuleResults:
     """Every HTTP provider returns 400, 401, 403, 429, 500 and 503 at some point. If the table doesn't cover a status,
     each consumer handles it differently.
 
@@ -384,15 +384,15 @@ def check_errors_uncovered(place: Place[Contract]) -> RuleResults:
 
     Add rows for them. A range such as 5xx covers several statuses.
     """
-    if place.part.protocol not in HTTP or not place.part.errors:
+    if scope.part.protocol not in HTTP or not scope.part.errors:
         return
-    missing = [status for status in EXPECTED_ERRORS if place.part.find_error_row(status) is None]
+    missing = [status for status in EXPECTED_ERRORS if scope.part.find_error_row(status) is None]
     if missing:
         yield "errors", f"Not covered: {join_with_and(missing)}.", "Add rows for them."
 
 
 @rule("error-codes-foreign", Severity.WARNING, "Statuses of another protocol", on=Contract)
-def check_error_codes_foreign(place: Place[Contract]) -> RuleResults:
+def check_error_codes_foreign(scope: Scope[Contract]) -> RuleResults:
     """HTTP uses numbers and gRPC uses names such as UNAVAILABLE. A row with a status of the other protocol never
     applies.
 
@@ -400,25 +400,25 @@ def check_error_codes_foreign(place: Place[Contract]) -> RuleResults:
 
     Use the statuses of the contract's protocol.
     """
-    if place.part.protocol not in ("grpc", "rest"):
+    if scope.part.protocol not in ("grpc", "rest"):
         return
-    is_grpc = place.part.protocol == "grpc"
-    foreign = [row.status for row in place.part.errors if row.status and row.status[0].isdigit() == is_grpc]
+    is_grpc = scope.part.protocol == "grpc"
+    foreign = [row.status for row in scope.part.errors if row.status and row.status[0].isdigit() == is_grpc]
     if foreign:
         fix = "Write codes such as UNAVAILABLE." if is_grpc else "Write statuses such as 503."
-        yield "errors", f"{join_with_and(foreign)} does not occur with {place.part.protocol}.", fix
+        yield "errors", f"{join_with_and(foreign)} does not occur with {scope.part.protocol}.", fix
 
 
 @rule("path-form", Severity.ERROR, "Not a path", on=Operation)
-def check_path_form(place: Place[Operation]) -> RuleResults:
+def check_path_form(scope: Scope[Operation]) -> RuleResults:
     """The path is appended to the base URL. It starts with a slash, and parameters are in braces.
 
     Bad: payments/:id, https://payments.example.com/payments. Good: /payments/{paymentId}.
 
     Enter only the part after the base URL.
     """
-    path = place.part.path
-    if path is None or place.contract.protocol != "rest":
+    path = scope.part.path
+    if path is None or scope.contract.protocol != "rest":
         return
     if not path.startswith("/"):
         fix = "Write it like /payments/{paymentId}."
@@ -433,7 +433,7 @@ def check_path_form(place: Place[Operation]) -> RuleResults:
 
 
 @rule("operation-twice", Severity.ERROR, "One call described twice", on=Contract)
-def check_operation_twice(place: Place[Contract]) -> RuleResults:
+def check_operation_twice(scope: Scope[Contract]) -> RuleResults:
     """An operation is identified by its method and path. If it is described twice, the descriptions may differ, and
     tools may use either of them. Paths that differ in the name of a parameter only get a suggestion.
 
@@ -442,7 +442,7 @@ def check_operation_twice(place: Place[Contract]) -> RuleResults:
     Merge the two, or correct a path.
     """
     paths_by_call = defaultdict(list)
-    for operation in place.part.operations:
+    for operation in scope.part.operations:
         if operation.method and operation.path:
             paths_by_call[f"{operation.method} {re.sub(r'{[^{}]*}', '{}', operation.path)}"].append(operation.path)
     for call, paths in paths_by_call.items():
@@ -454,14 +454,14 @@ def check_operation_twice(place: Place[Contract]) -> RuleResults:
 
 
 @merged_rule("A body that never arrives", on=Operation, errors="answer-body-unexpected", warnings="body-unexpected")
-def check_body_unexpected(place: Place[Operation]) -> MergedResults:
+def check_body_unexpected(scope: Scope[Operation]) -> MergedResults:
     """Servers, proxies and caches drop the body of GET and HEAD requests. Responses with status 204 or 304 have none.
 
     Bad: GET /payments with a request schema. Good: GET /payments?status=open. Bad: 204 with {"id": "1"}. Good: 200.
 
     Use the query or POST for a request, and 200 for a response. Or remove the body.
     """
-    operation = place.part
+    operation = scope.part
     if operation.method in ("GET", "HEAD") and (operation.request_schema or operation.request_example):
         fix = "Move it to the query, or use POST."
         yield "body-unexpected", "request_schema", f"{operation.method} has a request body.", fix
@@ -472,7 +472,7 @@ def check_body_unexpected(place: Place[Operation]) -> MergedResults:
 
 
 @rule("answer-is-failure", Severity.WARNING, "A failure among the successful responses", on=Operation)
-def check_response_is_failure(place: Place[Operation]) -> RuleResults:
+def check_response_is_failure(scope: Scope[Operation]) -> RuleResults:
     """The contract's error table states what the consumer does after an error, for all operations. An error listed here
     is ignored.
 
@@ -481,7 +481,7 @@ def check_response_is_failure(place: Place[Operation]) -> RuleResults:
     Move it to the error responses, and state the action in the error table.
     """
     failures = [
-        response.status for response in place.part.responses if response.status is not None and response.status >= 400
+        response.status for response in scope.part.responses if response.status is not None and response.status >= 400
     ]
     if failures:
         yield "responses", f"{join_with_and(failures)} is not a success status.", "Move it to the error responses."

@@ -6,17 +6,17 @@ from ..fields.specs import get_specs
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 
 
-def _read_proto(place: Place[Definition]) -> proto.ParseResult | None:
-    text = place.part.proto
-    return proto.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
+def _read_proto(scope: Scope[Definition]) -> proto.ParseResult | None:
+    text = scope.part.proto
+    return proto.read(text) if text is not None and sources.is_within_limit(scope.record, scope.part) else None
 
 
-def _read_graphql(place: Place[Definition]) -> graphql.ParseResult | None:
-    text = place.part.graphql
-    return graphql.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
+def _read_graphql(scope: Scope[Definition]) -> graphql.ParseResult | None:
+    text = scope.part.graphql
+    return graphql.read(text) if text is not None and sources.is_within_limit(scope.record, scope.part) else None
 
 
 def _format_problem(problem: SyntaxProblem) -> str:
@@ -25,16 +25,16 @@ def _format_problem(problem: SyntaxProblem) -> str:
 
 
 @rule("definition-foreign", Severity.HINT, "Part of another protocol's definition", on=Definition)
-def check_definition_foreign(place: Place[Definition]) -> RuleResults:
+def check_definition_foreign(scope: Scope[Definition]) -> RuleResults:
     """Settings for another protocol have no effect. They are usually left over from a copied contract.
 
     Example: a REST contract with an exchange and a routing key.
 
     Remove it, or correct the protocol.
     """
-    protocol = place.contract.protocol
+    protocol = scope.contract.protocol
     for spec in get_specs(Definition):
-        if spec.protocols and protocol not in (None, *spec.protocols) and getattr(place.part, spec.name):
+        if spec.protocols and protocol not in (None, *spec.protocols) and getattr(scope.part, spec.name):
             yield (
                 spec.name,
                 f"Belongs to {spec.protocols[0]}, but the protocol is {protocol}.",
@@ -43,7 +43,7 @@ def check_definition_foreign(place: Place[Definition]) -> RuleResults:
 
 
 @rule("source-unchecked", Severity.HINT, "Too long to be checked", on=Definition)
-def check_source_unchecked(place: Place[Definition]) -> RuleResults:
+def check_source_unchecked(scope: Scope[Definition]) -> RuleResults:
     """The sources in one record are checked and shown as tables up to 250,000 characters in all, to protect the
     registry from overload.
 
@@ -51,9 +51,9 @@ def check_source_unchecked(place: Place[Definition]) -> RuleResults:
 
     Keep only the services and types that this integration uses. The record can also be submitted as it is.
     """
-    if not sources.is_within_limit(place.record, place.part):
+    if not sources.is_within_limit(scope.record, scope.part):
         for name in ("proto", "graphql"):
-            if getattr(place.part, name) is not None:
+            if getattr(scope.part, name) is not None:
                 message = f"The sources of this record are longer than {sources.MAX_LENGTH:,} characters together."
                 yield name, message, "Keep the services and types this integration uses."
 
@@ -62,7 +62,7 @@ def check_source_unchecked(place: Place[Definition]) -> RuleResults:
 
 
 @merged_rule("The .proto or GraphQL source has errors", on=Definition, errors="proto-invalid graphql-invalid")
-def check_source_invalid(place: Place[Definition]) -> MergedResults:
+def check_source_invalid(scope: Scope[Definition]) -> MergedResults:
     """Clients and servers are generated from this source. protoc and GraphQL servers refuse an undeclared type, a
     number that is used twice, conflicting names, a missing bracket, or a query that doesn't match the schema.
 
@@ -71,13 +71,13 @@ def check_source_invalid(place: Place[Definition]) -> MergedResults:
 
     Correct the source at the line and column shown.
     """
-    for field, parsed in (("proto", _read_proto(place)), ("graphql", _read_graphql(place))):
+    for field, parsed in (("proto", _read_proto(scope)), ("graphql", _read_graphql(scope))):
         for problem in parsed.problems if parsed else ():
             yield f"{field}-invalid", field, _format_problem(problem), problem.fix
 
 
 @rule("proto-import-missing", Severity.WARNING, "The .proto source imports another file", on=Definition)
-def check_proto_import_missing(place: Place[Definition]) -> RuleResults:
+def check_proto_import_missing(scope: Scope[Definition]) -> RuleResults:
     """The design record is signed with everything in it. An imported file could change after signing, and its
     declarations can't be checked here. Files of google/protobuf/ are included in protoc and can be imported.
 
@@ -86,7 +86,7 @@ def check_proto_import_missing(place: Place[Definition]) -> RuleResults:
 
     Copy the parts you use into the source, or state where the file is kept when you submit.
     """
-    parsed = _read_proto(place)
+    parsed = _read_proto(scope)
     for import_ in proto.list_missing_imports(parsed.file) if parsed and parsed.file else ():
         yield (
             "proto",
@@ -96,14 +96,14 @@ def check_proto_import_missing(place: Place[Definition]) -> RuleResults:
 
 
 @rule("proto-empty", Severity.ERROR, "No service in the .proto source", on=Definition)
-def check_proto_empty(place: Place[Definition]) -> RuleResults:
+def check_proto_empty(scope: Scope[Definition]) -> RuleResults:
     """Clients are generated from services and their methods. With messages alone, there is nothing to call.
 
     Bad: message Order { string id = 1; }. Good: the same and service Orders { rpc Get (Id) returns (Order); }.
 
     Add the service and its methods.
     """
-    parsed = _read_proto(place)
+    parsed = _read_proto(scope)
     if parsed is None or parsed.file is None:
         return
     if not any(service.methods for service in parsed.file.services):
@@ -119,7 +119,7 @@ def check_proto_empty(place: Place[Definition]) -> RuleResults:
 
 
 @rule("graphql-empty", Severity.ERROR, "No types or queries in the GraphQL", on=Definition)
-def check_graphql_empty(place: Place[Definition]) -> RuleResults:
+def check_graphql_empty(scope: Scope[Definition]) -> RuleResults:
     """A GraphQL contract contains either the schema (type Query { … }) or the queries and mutations that the consumer
     uses. Without a query, mutation or subscription, there is nothing to call.
 
@@ -127,7 +127,7 @@ def check_graphql_empty(place: Place[Definition]) -> RuleResults:
 
     Paste the schema, or the queries.
     """
-    parsed = _read_graphql(place)
+    parsed = _read_graphql(scope)
     if parsed is not None and parsed.document is not None and not parsed.operations:
         yield "graphql", "Contains no query, mutation or subscription.", "Paste the schema, or the queries used."
 
@@ -136,7 +136,7 @@ def check_graphql_empty(place: Place[Definition]) -> RuleResults:
 
 
 @rule("routing-unfit", Severity.ERROR, "The routing key does not fit the exchange", on=Definition)
-def check_routing_mismatch(place: Place[Definition]) -> RuleResults:
+def check_routing_mismatch(scope: Scope[Definition]) -> RuleResults:
     """A direct exchange compares the routing key literally, a topic exchange uses patterns, a headers exchange uses
     headers, and a fanout exchange ignores the key. The broker accepts a key of the wrong kind, but the queue receives
     no messages.
@@ -145,27 +145,27 @@ def check_routing_mismatch(place: Place[Definition]) -> RuleResults:
 
     Correct the key or the exchange type. In patterns, * stands for one word between dots and # for any number of words.
     """
-    yield from routing.find_problems(place.part)
+    yield from routing.find_problems(scope.part)
 
 
 # --- files ------------------------------------------------------------------------------------------------------------
 
 
 @rule("file-name-fixed", Severity.WARNING, "Every file has the same name", on=Definition)
-def check_file_name_fixed(place: Place[Definition]) -> RuleResults:
+def check_file_name_fixed(scope: Scope[Definition]) -> RuleResults:
     """If the name never changes, a new file can overwrite the previous one before it is read.
 
     Bad: settlement.csv. Good: settlement-{date}.csv.
 
     Add a date or a number to the name.
     """
-    pattern = place.part.file_pattern
+    pattern = scope.part.file_pattern
     if pattern is not None and not files.read(pattern).varies:
         yield "file_pattern", f"{pattern} is the same for every file.", "Put {date} or a number into it."
 
 
 @rule("file-pattern-invalid", Severity.ERROR, "Invalid file name pattern", on=Definition)
-def check_file_pattern_invalid(place: Place[Definition]) -> RuleResults:
+def check_file_pattern_invalid(scope: Scope[Definition]) -> RuleResults:
     """Producer and consumer both create file names from this pattern. If it contains an unbalanced brace or an unknown
     date code, they may create different names.
 
@@ -173,13 +173,13 @@ def check_file_pattern_invalid(place: Place[Definition]) -> RuleResults:
 
     Write placeholders in braces, and dates in braces or as strftime codes. * and ? stand for any characters.
     """
-    pattern = place.part.file_pattern
+    pattern = scope.part.file_pattern
     for problem, fix in files.read(pattern).problems if pattern is not None else ():
         yield "file_pattern", f"In {pattern} {problem}.", fix
 
 
 @merged_rule("A detail does not fit the file format", on=Definition, warnings="file-format-unfit file-text-unfit")
-def check_file_format(place: Place[Definition]) -> MergedResults:
+def check_file_format(scope: Scope[Definition]) -> MergedResults:
     """Many tools detect the format by the file extension. Only CSV files have a delimiter, and binary formats such as
     Parquet and Avro have no encoding. A file with an unknown encoding can't be read.
 
@@ -187,7 +187,7 @@ def check_file_format(place: Place[Definition]) -> MergedResults:
 
     Correct the name, the format or the encoding, or remove the field that doesn't apply.
     """
-    definition, encoding = place.part, place.part.file_encoding
+    definition, encoding = scope.part, scope.part.file_encoding
     format_name = labels.format_choice(definition.file_format or "")
     if not files.has_matching_extension(definition):
         message = f"{definition.file_pattern} ends in .{files.get_extension(definition.file_pattern or '')}."
@@ -207,7 +207,7 @@ def check_file_format(place: Place[Definition]) -> MergedResults:
     warnings="schedule-zone-missing",
     hints="schedule-unread",
 )
-def check_schedule(place: Place[Definition]) -> MergedResults:
+def check_schedule(scope: Scope[Definition]) -> MergedResults:
     """From a cron expression, an ISO 8601 interval or words such as “daily at 02:30 UTC”, the registry shows when the
     next file is due. 30 February doesn't exist, and without a time zone each side may read 02:30 as its local time.
 
@@ -215,9 +215,9 @@ def check_schedule(place: Place[Definition]) -> MergedResults:
 
     Use one of these forms, with a time zone. If there is no fixed time, describe it in words.
     """
-    if place.part.schedule is None:
+    if scope.part.schedule is None:
         return
-    schedule = schedules.read(place.part.schedule)
+    schedule = schedules.read(scope.part.schedule)
     for problem, fix in schedule.problems:
         yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
     if not schedule.is_understood:

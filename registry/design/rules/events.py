@@ -11,7 +11,7 @@ from ..definitions.envelopes import has_whole_envelope
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 
 _EVENT_FORMS = {
     "source": (r"[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]+", "is not a URI", "https://orders.example.com/orders"),
@@ -25,7 +25,7 @@ _EVENT_FORMS = {
 
 
 @merged_rule("Unreadable JSON or schema", on=WITH_JSON, errors="json-unreadable schema-invalid schema-remote")
-def check_json(place: Place[Part]) -> MergedResults:
+def check_json(scope: Scope[Part]) -> MergedResults:
     """Validators, documentation tools and tests need valid JSON, and schemas that follow JSON Schema 2020-12. A schema
     can't refer to another document, because that could change after signing.
 
@@ -34,7 +34,7 @@ def check_json(place: Place[Part]) -> MergedResults:
 
     Correct it at the place shown. Write definitions under $defs and refer to them as #/$defs/Name.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     for name, text in ((body.schema_field, body.schema), (body.example_field, body.example)):
         if text is not None and schemas.read(text).problem:
             yield "json-unreadable", name, f"Is not JSON: {schemas.read(text).problem}.", schemas.read(text).fix
@@ -48,7 +48,7 @@ def check_json(place: Place[Part]) -> MergedResults:
 
 
 @rule("schema-pattern-risky", Severity.WARNING, "Slow pattern", on=WITH_JSON)
-def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
+def check_schema_pattern_risky(scope: Scope[Part]) -> RuleResults:
     """If a repeated group contains another repetition, a validator may need minutes for a text of 30 characters that
     almost matches. Anyone who can send a message could block your service this way.
 
@@ -56,7 +56,7 @@ def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
 
     Write the pattern without nested repetition. Examples are not checked against such patterns here.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     for pattern in dict.fromkeys(schema_traversal.iter_patterns(_read_json(body.schema))):
         if schemas.is_risky(pattern):
             yield (
@@ -67,7 +67,7 @@ def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
 
 
 @rule("example-mismatch", Severity.ERROR, "Example does not match its schema", on=WITH_JSON)
-def check_example_mismatch(place: Place[Part]) -> RuleResults:
+def check_example_mismatch(scope: Scope[Part]) -> RuleResults:
     """Developers copy the example, and validators enforce the schema. If the two differ, requests based on the example
     fail.
 
@@ -75,14 +75,14 @@ def check_example_mismatch(place: Place[Part]) -> RuleResults:
 
     Correct the example or the schema. For events, the schema describes the data inside the envelope.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     comparison = validate_example(body)
     if comparison is not None and comparison.wrong:
         yield body.example_field, f"Does not match its schema: {comparison}.", "Correct the example or the schema."
 
 
 @rule("example-unchecked", Severity.HINT, "Too large to be checked", on=WITH_JSON)
-def check_example_unchecked(place: Place[Part]) -> RuleResults:
+def check_example_unchecked(scope: Scope[Part]) -> RuleResults:
     """Examples are checked up to 50,000 characters and 20,000 steps, and patterns on texts of up to 256 characters, to
     protect the registry from overload.
 
@@ -90,7 +90,7 @@ def check_example_unchecked(place: Place[Part]) -> RuleResults:
 
     Shorten the example, or simplify the schema. The record can also be submitted as it is.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     comparison = validate_example(body)
     if comparison is not None and comparison.is_unchecked:
         yield body.example_field, "Is too large or too deep to be checked against its schema.", "Shorten it."
@@ -103,7 +103,7 @@ def check_example_unchecked(place: Place[Part]) -> RuleResults:
 
 
 @rule("event-envelope", Severity.ERROR, "A faulty CloudEvents envelope", on=Event)
-def check_event_envelope(place: Place[Event]) -> RuleResults:
+def check_event_envelope(scope: Scope[Event]) -> RuleResults:
     """Events are sent in a CloudEvents 1.0 envelope. Libraries refuse an envelope without specversion, id, source or
     type.
 
@@ -112,9 +112,9 @@ def check_event_envelope(place: Place[Event]) -> RuleResults:
 
     Write only the data, and the envelope follows from the event. Or write the complete envelope.
     """
-    if not has_whole_envelope(place.part):
+    if not has_whole_envelope(scope.part):
         return
-    for message, fix in _find_envelope_problems(_read_json(place.part.example)):
+    for message, fix in _find_envelope_problems(_read_json(scope.part.example)):
         yield "example", message, fix
 
 
@@ -153,22 +153,22 @@ def _is_timestamp(value: Any) -> bool:
 
 
 @merged_rule("Example and event differ", on=Event, errors="event-example-differs", warnings="event-without-data")
-def check_event_example(place: Place[Event]) -> MergedResults:
+def check_event_example(scope: Scope[Event]) -> MergedResults:
     """Consumers copy the type, the source and the data from the example, so it must show what the event states.
 
     Bad: type com.example.order.placed, example with "type": "com.example.order.created". Good: both the same.
 
     Correct the example or the event. If the event has a schema, add data to the example.
     """
-    if not has_whole_envelope(place.part):
+    if not has_whole_envelope(scope.part):
         return
-    example = _read_json(place.part.example)
-    for name, declared in (("type", place.part.type), ("source", place.part.source)):
+    example = _read_json(scope.part.example)
+    for name, declared in (("type", scope.part.type), ("source", scope.part.source)):
         example_text = example.get(name)
         if declared is not None and isinstance(example_text, str) and example_text and example_text != declared:
             message = f"Its {name} is {example_text[:200]}, but the event's is {declared}."
             yield "event-example-differs", "example", message, f"Make both {name}s the same."
-    if place.part.data_schema is not None and not {"data", "data_base64"} & set(example):
+    if scope.part.data_schema is not None and not {"data", "data_base64"} & set(example):
         message = "Has no data, although the event has a schema."
         yield "event-without-data", "example", message, "Add data that fits the schema."
 
@@ -180,7 +180,7 @@ def check_event_example(place: Place[Event]) -> MergedResults:
     warnings="event-type-form",
     hints="event-name-form",
 )
-def check_event_form(place: Place[Event]) -> MergedResults:
+def check_event_form(scope: Scope[Event]) -> MergedResults:
     """CloudEvents requires the source to be a URI reference. A type that starts with the publisher's reversed domain
     name is unique among all publishers. Names of one form are easier to sort and find.
 
@@ -190,9 +190,9 @@ def check_event_form(place: Place[Event]) -> MergedResults:
     Write it as shown. If the event is already published, keep its type: a new one breaks consumers.
     """
     for field, (pattern, problem, example) in _EVENT_FORMS.items():
-        if field == "name" and place.part.webhook:
+        if field == "name" and scope.part.webhook:
             # Its sender has named it.
             continue
-        text = getattr(place.part, field)
+        text = getattr(scope.part, field)
         if text is not None and not re.fullmatch(pattern, text):
             yield f"event-{field}-form", field, f"{text[:100]} {problem}.", f"Write it like {example}."

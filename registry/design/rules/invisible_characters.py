@@ -3,11 +3,11 @@
 from ..record import DesignRecord, pointers
 from ..record.characters import describe_hidden
 from ..record.findings import Severity
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 
 
 @rule("invisible-characters", Severity.ERROR, "Invisible characters", on=DesignRecord)
-def check_invisible_characters(place: Place[DesignRecord]) -> RuleResults:
+def check_invisible_characters(scope: Scope[DesignRecord]) -> RuleResults:
     """Some characters are invisible, and some change the order in which the text around them is displayed. Reviewers
     could sign something different from what they read, and two names that look the same could differ.
 
@@ -16,6 +16,6 @@ def check_invisible_characters(place: Place[DesignRecord]) -> RuleResults:
     Delete the text around the place shown, and type it again. Pages show such a character as its number, such as
     U+202E.
     """
-    for pointer, text in pointers.iter_texts(place.record):
+    for pointer, text in pointers.iter_texts(scope.record):
         if description := describe_hidden(text):
             yield pointer, f"Contains {description}.", "Delete it, or type the text again."

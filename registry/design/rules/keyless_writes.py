@@ -6,7 +6,7 @@ from ..record.contracts import Contract, Operation
 from ..record.derived_values import list_named_operations
 from ..record.findings import Severity
 from ..record.policy import OperationPolicy
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 from .retry import UNSAFE_METHODS, may_repeat_completed_call
 
 CODE = "write-without-key"
@@ -14,7 +14,7 @@ KEY_HEADER = re.compile(r"(?:x-)?idempotency-?(?:key|id|token)", re.IGNORECASE)
 
 
 @rule(CODE, Severity.WARNING, "A retried write that takes no idempotency key", on=Contract)
-def check_keyless_writes(place: Place[Contract]) -> RuleResults:
+def check_keyless_writes(scope: Scope[Contract]) -> RuleResults:
     """Clients send the contract's idempotency header with every write, and then retry it. If only some operations take
     that header, the provider carries out the others once for each attempt.
 
@@ -23,7 +23,7 @@ def check_keyless_writes(place: Place[Contract]) -> RuleResults:
 
     Add such a policy. If the provider does recognize the key there, add the header to the operation.
     """
-    contract = place.part
+    contract = scope.part
     header = contract.idempotency_header
     if not header or contract.idempotent is False:
         return

@@ -5,7 +5,7 @@ from ..record.contracts import HTTP
 from ..record.durations import format_ms
 from ..record.findings import Severity
 from ..record.policy import Policy, RateLimit
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_value
 
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
@@ -17,7 +17,7 @@ REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_conta
     warnings="burst-below-rate burst-above-rate quota-unreachable quota-in-minutes calendar-day-unused",
     hints="shares-small",
 )
-def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
+def check_limits_fit(scope: Scope[RateLimit]) -> MergedResults:
     """The limits per second, minute and day each have an effect only if the others let them be reached. A quota that is
     used up within an hour stops the consumer for the rest of the day.
 
@@ -26,9 +26,9 @@ def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
 
     Change one of the limits, or leave it out.
     """
-    burst, rate, quota = place.part.burst_per_second, place.part.requests_per_minute, place.part.daily_quota
-    is_shared = place.part.shared_by_instances
-    if place.part.quota_time_zone and not (quota and is_shared):
+    burst, rate, quota = scope.part.burst_per_second, scope.part.requests_per_minute, scope.part.daily_quota
+    is_shared = scope.part.shared_by_instances
+    if scope.part.quota_time_zone and not (quota and is_shared):
         message = "The time zone only applies to a daily quota that the instances share."
         yield "calendar-day-unused", "quota_time_zone", message, "Share a daily quota, or leave the time zone out."
     if rate is None:
@@ -54,17 +54,17 @@ def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
 
 
 @rule("quota-below-load", Severity.WARNING, "The daily quota is less than a day's ordinary traffic", on=RateLimit)
-def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
+def check_quota_below_load(scope: Scope[RateLimit]) -> RuleResults:
     """The quota must allow eight hours of the expected traffic. Otherwise it is used up on a normal working day.
 
     Bad: 120 calls a minute expected (57,600 in eight hours) and a quota of 50,000. Good: a quota of 100,000.
 
     Raise the quota, or correct the expected calls per minute.
     """
-    quota, expected = place.part.daily_quota, place.contract.expected_requests_per_minute
+    quota, expected = scope.part.daily_quota, scope.contract.expected_requests_per_minute
     for load, noun, fix in (
         (expected, "call", "Raise the quota, or correct the expected calls."),
-        (place.measured_load, "measured call", "Raise the quota."),
+        (scope.measured_load, "measured call", "Raise the quota."),
     ):
         if quota is not None and load and quota < load * 480:
             usage = f"{format_count(load, noun)} a minute add up to {load * 480:,} in eight hours"
@@ -73,7 +73,7 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
 
 
 @rule("limit-below-load", Severity.ERROR, "Ordinary traffic is refused", on=RateLimit)
-def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
+def check_limit_below_load(scope: Scope[RateLimit]) -> RuleResults:
     """The limit per minute must allow the traffic of a normal day. Otherwise calls are refused although nothing is
     wrong. It is only a warning for the provider's limit, and for one that each instance has for itself, because
     several may share the load.
@@ -82,22 +82,22 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
 
     Raise the limit, or correct the expected calls per minute.
     """
-    allowed, expected = place.part.requests_per_minute, place.contract.expected_requests_per_minute
+    allowed, expected = scope.part.requests_per_minute, scope.contract.expected_requests_per_minute
     if allowed is not None and expected is not None and allowed < expected:
         yield (
             "requests_per_minute",
             f"{format_count(expected, 'call')} a minute are expected, but the limit is {allowed:,}.",
             f"Allow more than {expected:,}, or correct the expected calls.",
-            Severity.ERROR if place.part.shared_by_instances else Severity.WARNING,
+            Severity.ERROR if scope.part.shared_by_instances else Severity.WARNING,
         )
-    elif allowed is not None and (measured := place.measured_load) and allowed < measured:
+    elif allowed is not None and (measured := scope.measured_load) and allowed < measured:
         yield (
             "requests_per_minute",
             f"{format_count(measured, 'call')} a minute were measured over all instances, but {allowed:,} are allowed.",
             f"Allow more than {measured:,}.",
             Severity.WARNING,
         )
-    accepted = place.part.provider_requests_per_minute
+    accepted = scope.part.provider_requests_per_minute
     if accepted is not None and expected is not None and accepted < expected:
         message = f"{format_count(expected, 'call')} a minute are expected, but the provider accepts {accepted:,}."
         fix = "Agree on a higher limit, or correct the expected calls."
@@ -110,7 +110,7 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     errors="limit-above-provider",
     warnings="retries-above-provider",
 )
-def check_above_provider(place: Place[Policy]) -> MergedResults:
+def check_above_provider(scope: Scope[Policy]) -> MergedResults:
     """The consumer's limit should stop calls before the provider refuses them. The provider counts retries too, and its
     429 causes even more of them.
 
@@ -118,7 +118,7 @@ def check_above_provider(place: Place[Policy]) -> MergedResults:
 
     Lower the limit or the retries, or agree on a higher limit.
     """
-    limit, attempts, path = place.part.rate_limit, place.part.retry.attempts, "rate_limit.requests_per_minute"
+    limit, attempts, path = scope.part.rate_limit, scope.part.retry.attempts, "rate_limit.requests_per_minute"
     allowed, accepted = limit.requests_per_minute, limit.provider_requests_per_minute
     if allowed is None or accepted is None:
         return
@@ -136,7 +136,7 @@ def check_above_provider(place: Place[Policy]) -> MergedResults:
 
 
 @rule("limit-unhandled", Severity.WARNING, "429 is not handled", on=RateLimit)
-def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
+def check_limit_unhandled(scope: Scope[RateLimit]) -> RuleResults:
     """Calls beyond the limit get 429. If the error table doesn't state what to do then, the consumer treats 429 like
     any other error and may retry immediately.
 
@@ -144,8 +144,8 @@ def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
 
     Add 429 to the error table.
     """
-    limit = place.part
-    contract = place.contract
+    limit = scope.part
+    contract = scope.contract
     rejects = {limit.requests_per_minute_action, limit.burst_action, limit.daily_action} & set(REJECTIONS)
     if rejects and contract.protocol in HTTP and contract.errors and contract.find_error_row(429) is None:
         message = "Calls beyond the limit get 429, but the error table has no row for it."
@@ -153,7 +153,7 @@ def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
 
 
 @rule("wait-above-total", Severity.HINT, "Calls may wait longer than their timeout", on=Policy)
-def check_wait_above_total(place: Place[Policy]) -> RuleResults:
+def check_wait_above_total(scope: Scope[Policy]) -> RuleResults:
     """The time a call waits for a free slot is part of its total timeout. With a limit per minute, the wait can be up
     to 60 seconds.
 
@@ -162,15 +162,15 @@ def check_wait_above_total(place: Place[Policy]) -> RuleResults:
 
     Reject calls with Retry-After, or only wait for the burst limit.
     """
-    action = place.part.rate_limit.requests_per_minute_action
-    total = place.part.timeouts.total_ms
+    action = scope.part.rate_limit.requests_per_minute_action
+    total = scope.part.timeouts.total_ms
     if action == "wait" and total is not None and total < 60_000:
         message = f"A call may wait up to 1 min for a free slot, but may take {format_ms(total)} in all."
         yield "rate_limit.requests_per_minute_action", message, "Reject with Retry-After instead."
 
 
 @rule("concurrency-below-load", Severity.HINT, "Ordinary traffic may reach the concurrency limit", on=RateLimit)
-def check_concurrency_below_load(place: Place[RateLimit]) -> RuleResults:
+def check_concurrency_below_load(scope: Scope[RateLimit]) -> RuleResults:
     """The number of open calls is their rate times their duration. If one instance sends all expected calls and they
     take as long as the promised p99, a lower limit rejects some although nothing is wrong.
 
@@ -178,8 +178,8 @@ def check_concurrency_below_load(place: Place[RateLimit]) -> RuleResults:
 
     Raise the limit, unless enough instances share the traffic.
     """
-    limit, expected = place.part.max_concurrent_calls, place.contract.expected_requests_per_minute
-    latency_ms = place.record.sla.latency_p99_ms
+    limit, expected = scope.part.max_concurrent_calls, scope.contract.expected_requests_per_minute
+    latency_ms = scope.record.sla.latency_p99_ms
     if limit is None or expected is None or latency_ms is None:
         return
     open_calls = -(-expected * latency_ms // 60_000)

@@ -9,7 +9,7 @@ from ..record.base import format_duration, to_seconds
 from ..record.durations import format_ms
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .breaker import describe_late_alert
 from .repairs import set_value
 from .standard_rows import is_standard_metric
@@ -32,7 +32,7 @@ _COMMON_WORDS = frozenset(
 
 
 @rule("latency-alert-never", Severity.WARNING, "The latency alert can never fire", on=Metric)
-def check_latency_alert_never(place: Place[Metric]) -> RuleResults:
+def check_latency_alert_never(scope: Scope[Metric]) -> RuleResults:
     """A call that takes longer than its timeout counts as failed, not as slow. A latency alert above the timeout never
     fires.
 
@@ -40,10 +40,10 @@ def check_latency_alert_never(place: Place[Metric]) -> RuleResults:
 
     Set the threshold below the timeout, close to the promised p99.
     """
-    metric = place.part
+    metric = scope.part
     if metric.threshold is None or metric.condition != "above" or not _is_latency(metric):
         return
-    timeouts = [contract.policy.timeouts for contract in place.record.contracts]
+    timeouts = [contract.policy.timeouts for contract in scope.record.contracts]
     limits = [limit for timeout in timeouts if (limit := timeout.total_ms or timeout.read_ms) is not None]
     threshold = Decimal(metric.threshold) * (1_000 if _get_unit(metric) == "s" else 1)
     if limits and threshold > max(limits):
@@ -67,7 +67,7 @@ def _get_unit(metric: Metric) -> str:
 
 
 @rule("dead-letter-page", Severity.WARNING, "Alert on a single dead letter", on=Metric)
-def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
+def check_dead_letter_page(scope: Scope[Metric]) -> RuleResults:
     """A single dead letter can wait until the next day, but a hundred may be an outage. If every dead letter raises an
     urgent alert, people start to ignore it.
 
@@ -75,7 +75,7 @@ def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
 
     Raise the threshold or the duration, or lower the severity.
     """
-    metric = place.part
+    metric = scope.part
     counts_dead_letters = re.search(r"dlq|dead.?letter", metric.name or "", re.IGNORECASE) is not None
     if not counts_dead_letters or metric.condition != "above" or metric.severity not in ("critical", "high"):
         return
@@ -87,7 +87,7 @@ def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
 
 
 @rule("error-alert-below-promise", Severity.WARNING, "Alert below the agreed error rate", on=Metric)
-def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
+def check_error_alert_below_promise(scope: Scope[Metric]) -> RuleResults:
     """The service levels state how many calls may fail. An alert below that rate fires for errors that both sides
     accepted, and people start to ignore it.
 
@@ -95,8 +95,8 @@ def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
 
     Set the threshold above the promised error rate, or promise a lower error rate.
     """
-    metric = place.part
-    promised = place.record.sla.error_rate_percent
+    metric = scope.part
+    promised = scope.record.sla.error_rate_percent
     if metric.threshold is None or metric.condition != "above" or promised is None or metric.unit != "%":
         return
     is_error_rate = re.search(r"error|fail", metric.name or "", re.IGNORECASE) is not None
@@ -106,7 +106,7 @@ def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
 
 
 @rule("alert-after-rto", Severity.WARNING, "Alert later than the recovery time", on=Metric)
-def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
+def check_alert_after_rto(scope: Scope[Metric]) -> RuleResults:
     """The RTO is the longest acceptable outage. If the alert waits just as long, there is no time left to fix the
     problem.
 
@@ -114,8 +114,8 @@ def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
 
     Alert after a small part of the RTO.
     """
-    metric = place.part
-    rto = place.record.sla.rto
+    metric = scope.part
+    rto = scope.record.sla.rto
     if metric.severity != "critical" or metric.lasting is None or rto is None:
         return
     if to_seconds(metric.lasting) >= to_seconds(rto) > 0:
@@ -128,7 +128,7 @@ def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
 
 
 @rule("circuit-alert-never", Severity.HINT, "Alert waits longer than the breaker is open", on=Metric)
-def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
+def check_circuit_alert_never(scope: Scope[Metric]) -> RuleResults:
     """After the open duration, a breaker lets a trial call through and briefly reports “half-open”. The registry's
     alert counts that as open. An alert of your own that requires “open” for longer than that never fires.
 
@@ -136,8 +136,8 @@ def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
 
     If you only use the generated alerts, no change is needed. Otherwise, use less than the open duration.
     """
-    metric = place.part
-    open_durations = [contract.policy.circuit_breaker.open_seconds for contract in place.record.contracts]
+    metric = scope.part
+    open_durations = [contract.policy.circuit_breaker.open_seconds for contract in scope.record.contracts]
     longest = max((duration for duration in open_durations if duration is not None), default=None)
     if metric.lasting is None or longest is None or metric.condition != "equals":
         return
@@ -146,7 +146,7 @@ def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
 
 
 @rule("counter-alert", Severity.WARNING, "Alert on a counter", on=Metric)
-def check_counter_alert(place: Place[Metric]) -> RuleResults:
+def check_counter_alert(scope: Scope[Metric]) -> RuleResults:
     """A counter only increases until the process restarts. An alert above a threshold fires at some point and never
     ends.
 
@@ -154,7 +154,7 @@ def check_counter_alert(place: Place[Metric]) -> RuleResults:
 
     Use the counter's rate, as a gauge.
     """
-    metric = place.part
+    metric = scope.part
     if metric.type == "counter" and metric.condition == "above" and metric.threshold is not None:
         message = f"The counter exceeds {metric.threshold} eventually and never decreases."
         yield "condition", message, "Alert on its rate, as a gauge."
@@ -166,7 +166,7 @@ def check_counter_alert(place: Place[Metric]) -> RuleResults:
     errors="metric-name-form",
     hints="metric-histogram-p99 metric-unit-abbreviated",
 )
-def check_metric_name(place: Place[Metric]) -> MergedResults:
+def check_metric_name(scope: Scope[Metric]) -> MergedResults:
     """Prometheus refuses a whole rule file if a name has more than letters, digits and underscores. Dashboards expect
     base units such as seconds and bytes. A histogram has all percentiles, so its name shouldn't contain one of them.
 
@@ -174,15 +174,15 @@ def check_metric_name(place: Place[Metric]) -> MergedResults:
 
     Rename the metric. The template's own six names are always accepted.
     """
-    name = place.part.name or ""
+    name = scope.part.name or ""
     if name and not re.fullmatch(r"[a-zA-Z_:][a-zA-Z0-9_:]*", name):
         message = f"{name[:100]} has characters other than letters, digits and underscores."
         valid_name = re.sub(r"[^a-zA-Z0-9]+", "_", name).lstrip("_0123456789").rstrip("_")
         repair = set_value(f"Rename it to {valid_name}", "name", valid_name) if valid_name else None
         yield "metric-name-form", "name", message, "Rename it.", repair
-    if is_standard_metric(place.part):
+    if is_standard_metric(scope.part):
         return
-    if place.part.type == "histogram" and re.search(r"p\d{2,3}(_|$)", name):
+    if scope.part.type == "histogram" and re.search(r"p\d{2,3}(_|$)", name):
         fix = "Leave the percentile out of its name."
         yield "metric-histogram-p99", "name", f"The histogram {name} has all percentiles.", fix
     if match := re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE):
@@ -192,7 +192,7 @@ def check_metric_name(place: Place[Metric]) -> MergedResults:
 
 
 @rule("metric-of-one-integration", Severity.HINT, "A metric name for each integration", on=Monitoring)
-def check_metric_of_one_integration(place: Place[Monitoring]) -> RuleResults:
+def check_metric_of_one_integration(scope: Scope[Monitoring]) -> RuleResults:
     """If the metric's name contains the integration, every integration needs its own rules and dashboards. With a
     label, they can share them.
 
@@ -200,10 +200,10 @@ def check_metric_of_one_integration(place: Place[Monitoring]) -> RuleResults:
 
     Use a label, if the name can still be changed. The template's own six names are always accepted.
     """
-    party_words = {word for party in place.record.parties for word in _list_distinctive_words(party.system or "")}
+    party_words = {word for party in scope.record.parties for word in _list_distinctive_words(party.system or "")}
     metric_names = [
         metric.name
-        for metric in place.part.metrics
+        for metric in scope.part.metrics
         if metric.name and not is_standard_metric(metric) and party_words & set(_list_distinctive_words(metric.name))
     ]
     if metric_names:
@@ -218,7 +218,7 @@ def _list_distinctive_words(name: str) -> list[str]:
 
 
 @rule("key-metric-missing", Severity.HINT, "A key metric is missing", on=Monitoring, is_checklist=True)
-def check_key_metric_missing(place: Place[Monitoring]) -> RuleResults:
+def check_key_metric_missing(scope: Scope[Monitoring]) -> RuleResults:
     """Calls need metrics for requests, error rate, latency and open circuits; messages also need dead letters and
     consumer lag. Without them, users notice problems first.
 
@@ -226,31 +226,31 @@ def check_key_metric_missing(place: Place[Monitoring]) -> RuleResults:
 
     Add the metric.
     """
-    kind = place.record.overview.type
-    if kind is None or not place.part.metrics:
+    kind = scope.record.overview.type
+    if kind is None or not scope.part.metrics:
         return
-    names = " ".join(metric.name or "" for metric in place.part.metrics)
+    names = " ".join(metric.name or "" for metric in scope.part.metrics)
     for title, (types, pattern) in KEY_METRICS.items():
         if kind[0].upper() in types and not re.search(pattern, names, re.IGNORECASE):
             yield "metrics", f"No metric for {title}.", "Add a metric for it."
 
 
 @rule("alert-without-route", Severity.WARNING, "Alerts without a route", on=Monitoring, is_checklist=True)
-def check_alert_without_route(place: Place[Monitoring]) -> RuleResults:
+def check_alert_without_route(scope: Scope[Monitoring]) -> RuleResults:
     """Metrics raise alerts here, but there is no alert route, so no one is notified.
 
     Bad: circuit open is critical, no alert routes. Good: circuit breaker open by PagerDuty to checkout-on-call.
 
     Add a route.
     """
-    alerts = [metric.name for metric in place.part.metrics if metric.condition is not None]
-    if alerts and not place.part.alert_routes:
+    alerts = [metric.name for metric in scope.part.metrics if metric.condition is not None]
+    if alerts and not scope.part.alert_routes:
         subject = format_count(len(alerts), "metric has an alert", "metrics have alerts")
         yield "alert_routes", f"{subject}, but there is no alert route.", "Add a route."
 
 
 @rule("nobody-woken", Severity.WARNING, "Critical alerts without a pager", on=DesignRecord)
-def check_nobody_woken(place: Place[DesignRecord]) -> RuleResults:
+def check_nobody_woken(scope: Scope[DesignRecord]) -> RuleResults:
     """If a critical integration fails at night, someone must be called. E-mail and chat messages may not be read until
     the morning.
 
@@ -258,7 +258,7 @@ def check_nobody_woken(place: Place[DesignRecord]) -> RuleResults:
 
     Add a route by PagerDuty, or a webhook that calls someone.
     """
-    record = place.record
+    record = scope.record
     channels = {route.channel for route in record.monitoring.alert_routes if route.channel}
     if record.overview.criticality == "critical" and channels and channels <= {"slack", "email"}:
         message = "The integration is critical, but alerts go only to e-mail and chat."
@@ -266,15 +266,15 @@ def check_nobody_woken(place: Place[DesignRecord]) -> RuleResults:
 
 
 @rule("alert-target-form", Severity.WARNING, "Invalid alert recipient", on=AlertRoute)
-def check_alert_target_form(place: Place[AlertRoute]) -> RuleResults:
+def check_alert_target_form(scope: Scope[AlertRoute]) -> RuleResults:
     """An e-mail alert needs an e-mail address, and a webhook needs a URL. Otherwise the alert never arrives.
 
     Bad: e-mail to checkout; webhook to ops. Good: checkout@example.com; https://alerts.example.com/hook.
 
     Correct the recipient.
     """
-    channel = place.part.channel
-    target = place.part.target
+    channel = scope.part.channel
+    target = scope.part.target
     if target is None:
         return
     if channel == "email" and not re.fullmatch(r"[^@\s]+@[^@\s]+\.[^@\s]+", target):
@@ -284,7 +284,7 @@ def check_alert_target_form(place: Place[AlertRoute]) -> RuleResults:
 
 
 @rule("traceparent-missing", Severity.WARNING, "Traces are not continued", on=Tracing)
-def check_traceparent_missing(place: Place[Tracing]) -> RuleResults:
+def check_traceparent_missing(scope: Scope[Tracing]) -> RuleResults:
     """Tracing tools connect the calls of both sides by the W3C header traceparent. Without it, each side has separate
     traces.
 
@@ -292,7 +292,7 @@ def check_traceparent_missing(place: Place[Tracing]) -> RuleResults:
 
     Add traceparent.
     """
-    headers = [header.lower() for header in place.part.headers]
+    headers = [header.lower() for header in scope.part.headers]
     if headers and "traceparent" not in headers and "b3" not in headers:
-        repair = set_value("Forward traceparent", "headers", [*place.part.headers, "traceparent"])
+        repair = set_value("Forward traceparent", "headers", [*scope.part.headers, "traceparent"])
         yield "headers", "traceparent is not forwarded.", "Add traceparent.", repair

@@ -11,11 +11,11 @@ from ..record.operation_policies import (
     normalize_path,
 )
 from ..record.policy import OperationPolicy
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 
 
 @rule("operation-policy-unmatched", Severity.ERROR, "A policy that applies to no call", on=OperationPolicy)
-def check_unmatched(place: Place[OperationPolicy]) -> RuleResults:
+def check_unmatched(scope: Scope[OperationPolicy]) -> RuleResults:
     """Clients recognize an operation by its method and path. A policy has no effect if it names no operation of the
     contract and has no path of its own.
 
@@ -23,8 +23,8 @@ def check_unmatched(place: Place[OperationPolicy]) -> RuleResults:
 
     Use the name of an operation with a path. For a gRPC method, state its path, such as /shop.Stock/Reserve.
     """
-    overrides = place.part
-    operation = find_operation(place.contract, overrides)
+    overrides = scope.part
+    operation = find_operation(scope.contract, overrides)
     if overrides.operation is None:
         yield "operation", "The policy names no operation.", "Name one of the contract's operations."
     elif operation is None:
@@ -35,7 +35,7 @@ def check_unmatched(place: Place[OperationPolicy]) -> RuleResults:
 
 
 @rule("operation-policy-ambiguous", Severity.ERROR, "Two policies for one route", on=OperationPolicy)
-def check_ambiguous(place: Place[OperationPolicy]) -> RuleResults:
+def check_ambiguous(scope: Scope[OperationPolicy]) -> RuleResults:
     """Clients recognize an operation by its method and path, without the query. If two operations differ in nothing
     else, both get the policy that repeats least.
 
@@ -43,12 +43,12 @@ def check_ambiguous(place: Place[OperationPolicy]) -> RuleResults:
 
     Give both the same policy, or different paths.
     """
-    operation = find_operation(place.contract, place.part)
+    operation = find_operation(scope.contract, scope.part)
     if operation is None:
         return
-    ordinary = [(other, OperationPolicy()) for other in list_ordinary_operations(place.contract) if other.path]
-    for other, other_policy in (*list_own_policies(place.contract), *ordinary):
-        if _is_same_route(operation, other) and _get_settings(other_policy) != _get_settings(place.part):
+    ordinary = [(other, OperationPolicy()) for other in list_ordinary_operations(scope.contract) if other.path]
+    for other, other_policy in (*list_own_policies(scope.contract), *ordinary):
+        if _is_same_route(operation, other) and _get_settings(other_policy) != _get_settings(scope.part):
             route = f"{operation.method or ''} {normalize_path(operation)[:100]}".strip()
             yield (
                 "operation",
@@ -68,7 +68,7 @@ def _get_settings(overrides: OperationPolicy) -> tuple[object, ...]:
 
 
 @rule("base-path-repeated", Severity.WARNING, "A path that repeats the base URL's", on=Contract)
-def check_base_path_repeated(place: Place[Contract]) -> RuleResults:
+def check_base_path_repeated(scope: Scope[Contract]) -> RuleResults:
     """The path of an operation is appended to the base URL. If both name the same beginning, calls don't match the
     operation, and its policy has no effect unless it forbids retries.
 
@@ -76,7 +76,7 @@ def check_base_path_repeated(place: Place[Contract]) -> RuleResults:
 
     Remove the beginning from the paths, or from the base URL.
     """
-    contract = place.part
+    contract = scope.part
     operations = [operation for operation, _ in list_own_policies(contract)] + list_ordinary_operations(contract)
     for operation in operations:
         for base_url in contract.base_urls:

@@ -15,7 +15,7 @@ from ..record.parties import Party
 from ..record.policy import EnvironmentPolicy
 from ..record.testing import TestEnvironment
 from ..record.topics import Topic
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_value
 from .standard_rows import ENVIRONMENTS
 
@@ -29,7 +29,7 @@ CATALOG_PAGES = {"system": "Systems", "team": "Settings → People and teams", "
 
 
 @rule("key-twice", Severity.ERROR, "Duplicate name", on=DesignRecord)
-def check_key_twice(place: Place[DesignRecord]) -> RuleResults:
+def check_key_twice(scope: Scope[DesignRecord]) -> RuleResults:
     """Items of a list are identified by their names, which are used for live settings, comments and changes. If two
     have the same name, only the first is found.
 
@@ -37,7 +37,7 @@ def check_key_twice(place: Place[DesignRecord]) -> RuleResults:
 
     Rename one of them.
     """
-    for pointer, part in pointers.walk(place.record):
+    for pointer, part in pointers.walk(scope.record):
         for name in _get_list_fields(type(part)):
             for key in _find_duplicate_keys(getattr(part, name)):
                 yield pointers.join(pointer, name), f"{key[:100]} is used twice.", "Rename or merge them."
@@ -57,7 +57,7 @@ def _find_duplicate_keys(parts: tuple[Part, ...]) -> Iterator[str]:
 
 
 @rule("contract-party-unknown", Severity.ERROR, "Contract names a system that is not a party", on=Contract)
-def check_contract_party_unknown(place: Place[Contract]) -> RuleResults:
+def check_contract_party_unknown(scope: Scope[Contract]) -> RuleResults:
     """The team leads of the parties sign the design record. If a contract names a system that is not a party, its team
     is never asked.
 
@@ -66,15 +66,15 @@ def check_contract_party_unknown(place: Place[Contract]) -> RuleResults:
 
     Add the party or correct the contract.
     """
-    party_systems = get_systems(place.record)
+    party_systems = get_systems(scope.record)
     for name in ("consumer", "provider"):
-        system = getattr(place.part, name)
+        system = getattr(scope.part, name)
         if system is not None and party_systems and system not in party_systems:
             yield name, f"{system} is not a party of this integration.", "Add it to the parties, or correct the name."
 
 
 @rule("contract-role-differs", Severity.WARNING, "Consumer and provider are swapped", on=Contract)
-def check_contract_role_differs(place: Place[Contract]) -> RuleResults:
+def check_contract_role_differs(scope: Scope[Contract]) -> RuleResults:
     """A party that is only a provider doesn't make calls, unless the integration is bidirectional. If the sides are
     swapped, the wrong service gets the settings.
 
@@ -82,11 +82,11 @@ def check_contract_role_differs(place: Place[Contract]) -> RuleResults:
 
     Swap the sides, or make the integration bidirectional.
     """
-    if place.record.overview.type == "bidirectional":
+    if scope.record.overview.type == "bidirectional":
         return
     for role in ("consumer", "provider"):
-        system = getattr(place.part, role)
-        roles = {party.role for party in place.record.parties if party.system == system and party.role}
+        system = getattr(scope.part, role)
+        roles = {party.role for party in scope.record.parties if party.system == system and party.role}
         if system is not None and roles and role not in roles:
             yield (
                 role,
@@ -96,7 +96,7 @@ def check_contract_role_differs(place: Place[Contract]) -> RuleResults:
 
 
 @rule("party-unused", Severity.HINT, "Unused party", on=Party)
-def check_party_unused(place: Place[Party]) -> RuleResults:
+def check_party_unused(scope: Scope[Party]) -> RuleResults:
     """Each party signs the design record and gets live settings. If no contract, event or topic names it, either it
     isn't needed or its contract is missing.
 
@@ -104,8 +104,8 @@ def check_party_unused(place: Place[Party]) -> RuleResults:
 
     Add the party to a contract, event or topic, or remove it.
     """
-    record = place.record
-    name = place.part.system
+    record = scope.record
+    name = scope.part.system
     used_systems = {system for contract in record.contracts for system in (contract.consumer, contract.provider)}
     used_systems |= {system for event in record.events for system in (event.published_by, *event.consumed_by)}
     if not used_systems and not any(topic.consumer_groups for topic in record.topics):
@@ -122,7 +122,7 @@ def check_party_unused(place: Place[Party]) -> RuleResults:
 
 
 @rule("publisher-unknown", Severity.WARNING, "Unknown publisher", on=(Event, Topic))
-def check_publisher_unknown(place: Place[Part]) -> RuleResults:
+def check_publisher_unknown(scope: Scope[Part]) -> RuleResults:
     """The publisher is responsible for the schema and the order of events. If it is not a party, its team doesn't sign
     the design record.
 
@@ -130,20 +130,20 @@ def check_publisher_unknown(place: Place[Part]) -> RuleResults:
 
     Correct the name, or add the party.
     """
-    part = place.part
+    part = scope.part
     name, field = (
         (part.published_by, "published_by")
         if isinstance(part, Event)
         else (getattr(part, "producer", None), "producer")
     )
-    topology = place.record.topology
+    topology = scope.record.topology
     services = {topology.consumer_service, topology.provider_service, topology.worker}
-    if name is not None and get_systems(place.record) and name not in get_systems(place.record) | services:
+    if name is not None and get_systems(scope.record) and name not in get_systems(scope.record) | services:
         yield field, f"{name} is not a party of this integration.", "Correct the name, or add the party."
 
 
 @rule("event-without-topic", Severity.HINT, "Event without a topic", on=Event)
-def check_event_without_topic(place: Place[Event]) -> RuleResults:
+def check_event_without_topic(scope: Scope[Event]) -> RuleResults:
     """Consumers receive an event on a topic that its publisher writes to. Here the publisher writes to none of the
     topics.
 
@@ -151,23 +151,23 @@ def check_event_without_topic(place: Place[Event]) -> RuleResults:
 
     Describe the topic, or correct the producer.
     """
-    publisher = place.part.published_by
-    producers = {topic.producer for topic in place.record.topics}
-    if publisher is not None and place.record.topics and None not in producers and publisher not in producers:
+    publisher = scope.part.published_by
+    producers = {topic.producer for topic in scope.record.topics}
+    if publisher is not None and scope.record.topics and None not in producers and publisher not in producers:
         yield "published_by", f"{publisher} produces none of the topics.", "Describe the topic it writes to."
 
 
 @rule("parties-one-team", Severity.HINT, "One team on both sides", on=DesignRecord)
-def check_parties_one_team(place: Place[DesignRecord]) -> RuleResults:
+def check_parties_one_team(scope: Scope[DesignRecord]) -> RuleResults:
     """If one team owns both sides, its lead signs for both, and no one from another team reviews the design.
 
     Example: order-service and payment-service both owned by checkout.
 
     If this is correct, no change is needed. Consider asking someone from another team to read it.
     """
-    teams = {party.team for party in place.record.parties if party.team}
-    roles = {party.role for party in place.record.parties}
-    if len(teams) == 1 and {"consumer", "provider"} <= roles and all(party.team for party in place.record.parties):
+    teams = {party.team for party in scope.record.parties if party.team}
+    roles = {party.role for party in scope.record.parties}
+    if len(teams) == 1 and {"consumer", "provider"} <= roles and all(party.team for party in scope.record.parties):
         yield "parties", f"{next(iter(teams))} is on both sides.", "Ignore this if it is correct."
 
 
@@ -176,7 +176,7 @@ def check_parties_one_team(place: Place[DesignRecord]) -> RuleResults:
     on=(Party, BaseUrl, EnvironmentPolicy, Sampling),
     errors="system-unknown team-unknown environment-unknown",
 )
-def check_name_unknown(place: Place[Part]) -> MergedResults:
+def check_name_unknown(scope: Scope[Part]) -> MergedResults:
     """Only systems in the catalog get tokens, only its teams have a lead who signs, and live settings are only served
     in its environments.
 
@@ -184,35 +184,35 @@ def check_name_unknown(place: Place[Part]) -> MergedResults:
 
     Correct the name, or have it added to the catalog.
     """
-    catalog = place.catalog
-    if catalog is None or (isinstance(place.part, Sampling) and place.part.environment in ENVIRONMENTS):
+    catalog = scope.catalog
+    if catalog is None or (isinstance(scope.part, Sampling) and scope.part.environment in ENVIRONMENTS):
         return
     for field, names in (("system", catalog.systems), ("team", catalog.teams), ("environment", catalog.environments)):
-        name = getattr(place.part, field, None)
+        name = getattr(scope.part, field, None)
         if name is not None and name not in names:
             fix = f"Correct the name. An administrator can add the {field} under {CATALOG_PAGES[field]}."
             yield f"{field}-unknown", field, f"{name} is not in the catalog.", fix
 
 
 @rule("event-consumer-unknown", Severity.WARNING, "Unknown consumer of an event", on=Event)
-def check_event_consumer_unknown(place: Place[Event]) -> RuleResults:
+def check_event_consumer_unknown(scope: Scope[Event]) -> RuleResults:
     """A system that isn't in the catalog has no team, so no one can be asked before the event changes.
 
     Bad: consumed by notifcation-service. Good: notification-service, as in the catalog.
 
     Correct the name, or have the system added to the catalog.
     """
-    if place.catalog is None:
+    if scope.catalog is None:
         return
     # An unknown party has a finding of its own.
-    known_systems = place.catalog.systems | get_systems(place.record)
-    for system in place.part.consumed_by:
+    known_systems = scope.catalog.systems | get_systems(scope.record)
+    for system in scope.part.consumed_by:
         if system not in known_systems:
             yield "consumed_by", f"{system} is not in the catalog.", "Correct the name, or add the system."
 
 
 @rule("team-not-owner", Severity.WARNING, "Another team owns the system", on=Party)
-def check_team_not_owner(place: Place[Party]) -> RuleResults:
+def check_team_not_owner(scope: Scope[Party]) -> RuleResults:
     """The lead of the team that owns a system in the catalog signs for it, whichever team the record names. The named
     team still gets the party's rights, such as reading its dead letters, until a reorganisation moves them.
 
@@ -220,12 +220,12 @@ def check_team_not_owner(place: Place[Party]) -> RuleResults:
 
     Name the owner, or ask an administrator to correct the catalog.
     """
-    system = place.part.system
-    team = place.part.team
-    if place.catalog is None or system is None or team not in place.catalog.teams:
+    system = scope.part.system
+    team = scope.part.team
+    if scope.catalog is None or system is None or team not in scope.catalog.teams:
         return
-    owner = place.catalog.owners.get(system, team)
-    if owner != team and f"{system} {team} {owner}" in place.catalog.handovers:
+    owner = scope.catalog.owners.get(system, team)
+    if owner != team and f"{system} {team} {owner}" in scope.catalog.handovers:
         repair = set_value(f"Name {owner}", "team", owner)
         yield "team", f"{system} was handed over from {team} to {owner}.", f"Write {owner}.", Severity.HINT, repair
     elif owner != team:
@@ -240,13 +240,13 @@ def check_team_not_owner(place: Place[Party]) -> RuleResults:
     "Values without an environment",
     on=(BaseUrl, EnvironmentPolicy, Sampling, TestEnvironment),
 )
-def check_environment_unnamed(place: Place[Part]) -> RuleResults:
+def check_environment_unnamed(scope: Scope[Part]) -> RuleResults:
     """Values for one environment need its name. Without it, they have no effect.
 
     Bad: total timeout 5 s in an environment without a name. Good: in staging.
 
     Name the environment.
     """
-    field = "name" if isinstance(place.part, TestEnvironment) else "environment"
-    if getattr(place.part, field) is None:
+    field = "name" if isinstance(scope.part, TestEnvironment) else "environment"
+    if getattr(scope.part, field) is None:
         yield field, "The environment is not named.", "Name it, such as production."

@@ -12,7 +12,7 @@ from ..record.base import Part
 from ..record.contracts import Definition
 from ..record.findings import Finding, Severity
 from ..secret_text import FURTHER_KEY, SECRET, has_iban
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 
 PERSONAL = re.compile(
     r"e[-_]?mail|phone|mobile|birth|\bdob\b|\bssn\b|social_?security|passport|tax_?id|iban|account_?number|"
@@ -35,7 +35,7 @@ _TEST_CARDS = ("4242424242424242", "4111111111111111", "5555555555554444", "3782
 
 
 @rule("personal-data-unmarked", Severity.WARNING, "Unmarked personal data", on=WITH_JSON)
-def check_personal_data_unmarked(place: Place[Part]) -> RuleResults:
+def check_personal_data_unmarked(scope: Scope[Part]) -> RuleResults:
     """Events and request bodies also end up in logs, dead letters and test data. Fields with personal data must be
     marked, so that they can be masked and deleted there.
 
@@ -44,7 +44,7 @@ def check_personal_data_unmarked(place: Place[Part]) -> RuleResults:
 
     Add x-pii to the property and state how it is protected, or send an ID instead.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     if body.schema is None or schemas.read(body.schema).problem:
         return
     unmarked_names = dict.fromkeys(
@@ -71,7 +71,7 @@ def _is_personal(name: str) -> bool:
 
 
 @rule("personal-data-example", Severity.WARNING, "Personal data in an example", on=WITH_JSON)
-def check_personal_data_example(place: Place[Part]) -> RuleResults:
+def check_personal_data_example(scope: Scope[Part]) -> RuleResults:
     """Design records are read by many people, exported and kept for years. An e-mail address or card number copied from
     production stays in every version.
 
@@ -80,7 +80,7 @@ def check_personal_data_example(place: Place[Part]) -> RuleResults:
 
     Replace it with made-up data.
     """
-    body = get_body(place.part)
+    body = get_body(scope.part)
     text = (body.example or "")[: schemas.MAX_SIZE]
     for description in dict.fromkeys(_find_real_data(text)):
         yield body.example_field, f"Contains {description}.", "Replace it with made-up data, such as anna@example.com."
@@ -103,7 +103,7 @@ def _is_card(digits: str) -> bool:
 
 
 @rule(SECRET_RULE, Severity.ERROR, "A secret in the record", on=DesignRecord)
-def check_secret_in_record(place: Place[DesignRecord]) -> RuleResults:
+def check_secret_in_record(scope: Scope[DesignRecord]) -> RuleResults:
     """Everyone who can sign in can read every design record, and versions are never deleted. Treat a token or key in a
     record as leaked.
 
@@ -111,20 +111,20 @@ def check_secret_in_record(place: Place[DesignRecord]) -> RuleResults:
 
     Replace it with a placeholder. If the secret was real, replace the secret itself immediately.
     """
-    for pointer, text in pointers.iter_texts(place.record):
+    for pointer, text in pointers.iter_texts(scope.record):
         if SECRET.search(text):
             yield pointer, "Contains what looks like a real key, token or password.", DRAFT_FIX
 
 
 @rule("possible-secret", Severity.HINT, "Possibly a key or a bank account", on=DesignRecord)
-def check_possible_secret(place: Place[DesignRecord]) -> RuleResults:
+def check_possible_secret(scope: Scope[DesignRecord]) -> RuleResults:
     """A signed version is kept for ever, so a customer's bank account or a key in it can only be withheld, not erased.
 
     Bad: an IBAN with valid check digits, or a token of this registry. Good: DE00 0000 0000 0000 0000 00, <token>.
 
     Replace it with made-up data. If a key was real, replace the key itself too.
     """
-    for pointer, text in pointers.iter_texts(place.record):
+    for pointer, text in pointers.iter_texts(scope.record):
         if FURTHER_KEY.search(text):
             yield pointer, "Contains what may be a real key or token.", DRAFT_FIX
         elif has_iban(text):
@@ -159,7 +159,7 @@ def _list_secrets(text: str) -> list[str]:
 
 
 @rule("personal-data-in-definition", Severity.WARNING, "Unmarked personal data, in a definition", on=Definition)
-def check_personal_data_in_definition(place: Place[Definition]) -> RuleResults:
+def check_personal_data_in_definition(scope: Scope[Definition]) -> RuleResults:
     """Data described by .proto sources and GraphQL also ends up in logs and test data. Fields with personal data must
     be marked and state how they are protected.
 
@@ -169,7 +169,7 @@ def check_personal_data_in_definition(place: Place[Definition]) -> RuleResults:
     Mark the field, or send an ID instead.
     """
     for name, pattern in (("proto", _PROTO_FIELD), ("graphql", _GRAPHQL_FIELD)):
-        for field in _find_unmarked_fields(getattr(place.part, name) or "", pattern):
+        for field in _find_unmarked_fields(getattr(scope.part, name) or "", pattern):
             yield name, f"{field[:60]} looks like personal data and is not marked.", "Mark it, or send an ID instead."
 
 

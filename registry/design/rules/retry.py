@@ -11,7 +11,7 @@ from ..record.durations import format_ms, format_waits
 from ..record.findings import Repair, Severity
 from ..record.operation_policies import list_ordinary_operations
 from ..record.policy import DAY_MS, Retry
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_time, set_value
 from .standard_rows import UNAVAILABLE_STATUSES
 
@@ -31,7 +31,7 @@ def join_with_and(values: object) -> str:
 
 
 @rule("retry-delays-count", Severity.ERROR, "Fewer delays than retries", on=Retry)
-def check_delays_count(place: Place[Retry]) -> RuleResults:
+def check_delays_count(scope: Scope[Retry]) -> RuleResults:
     """With explicit delays, each retry needs a delay. Fewer retries use the first delays of the list, but nothing
     says how long further retries wait.
 
@@ -39,7 +39,7 @@ def check_delays_count(place: Place[Retry]) -> RuleResults:
 
     List as many delays as there are retries, or choose the exponential strategy, which calculates them.
     """
-    retry = place.part
+    retry = scope.part
     if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) < retry.max_retries:
         delays = format_count(len(retry.delays_ms), "delay")
         retries = format_count(retry.max_retries, "retry", "retries")
@@ -49,7 +49,7 @@ def check_delays_count(place: Place[Retry]) -> RuleResults:
 
 
 @rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)
-def check_delays_unused(place: Place[Retry]) -> RuleResults:
+def check_delays_unused(scope: Scope[Retry]) -> RuleResults:
     """With a base delay, the exponential and the fixed strategy calculate the waits. A list of other delays is then
     ignored, and misleads readers.
 
@@ -57,20 +57,20 @@ def check_delays_unused(place: Place[Retry]) -> RuleResults:
 
     Remove the base delay or the list, or choose the explicit strategy.
     """
-    retry = place.part
+    retry = scope.part
     waits = retry.waits_ms() or ()
     if retry.uses_listed_delays or all(listed == wait for listed, wait in zip(retry.delays_ms, waits, strict=False)):
         return
     message = f"The base delay gives waits of {format_waits(waits)}, not {format_waits(retry.delays_ms)}."
     repair = set_value("Use the listed delays", "base_delay_ms", None)
-    if place.common is not None:
+    if scope.common is not None:
         # An environment or operation can't remove the contract's base delay.
         repair = set_value("Use the listed delays", "strategy", "explicit")
     yield "delays_ms", message, "Remove the base delay or the listed delays.", repair
 
 
 @rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
-def check_delay_range(place: Place[Retry]) -> RuleResults:
+def check_delay_range(scope: Scope[Retry]) -> RuleResults:
     """A delay is between 1 ms and one day. With a delay of 0, a provider that has just failed is called again
     immediately.
 
@@ -78,13 +78,13 @@ def check_delay_range(place: Place[Retry]) -> RuleResults:
 
     Write each delay as a whole number of milliseconds from 1 to 86,400,000.
     """
-    invalid_delays = [delay for delay in place.part.delays_ms if not 1 <= delay <= DAY_MS]
+    invalid_delays = [delay for delay in scope.part.delays_ms if not 1 <= delay <= DAY_MS]
     if invalid_delays:
         yield "delays_ms", f"Contains {format_ms(invalid_delays[0])}.", "Write delays from 1 ms to 1 day."
 
 
 @merged_rule("Waits that do not grow", on=Retry, warnings="retry-delays-shrink retry-multiplier retry-cap-below-base")
-def check_waits_grow(place: Place[Retry]) -> MergedResults:
+def check_waits_grow(scope: Scope[Retry]) -> MergedResults:
     """A provider that has failed twice needs more time, not less. Otherwise it gets the most calls when it can handle
     the fewest.
 
@@ -92,7 +92,7 @@ def check_waits_grow(place: Place[Retry]) -> MergedResults:
 
     Put the delays in ascending order, or raise the multiplier or the maximum. For equal waits, choose fixed delays.
     """
-    retry = place.part
+    retry = scope.part
     for before, after in itertools.pairwise(retry.delays_ms):
         if after < before:
             message = f"The wait of {format_ms(after)} follows one of {format_ms(before)}."
@@ -111,7 +111,7 @@ def check_waits_grow(place: Place[Retry]) -> MergedResults:
         )
         repair = set_time("the maximum delay", "max_delay_ms", longest_listed)
         severity = Severity.WARNING
-        if place.catalog and place.catalog.follows_0_4:
+        if scope.catalog and scope.catalog.follows_0_4:
             severity = Severity.HINT
         yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay.", severity, repair
     if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
@@ -123,7 +123,7 @@ def check_waits_grow(place: Place[Retry]) -> MergedResults:
 
 
 @rule("retry-no-jitter", Severity.WARNING, "No jitter", on=Retry)
-def check_no_jitter(place: Place[Retry]) -> RuleResults:
+def check_no_jitter(scope: Scope[Retry]) -> RuleResults:
     """When a provider fails, the calls of all its consumers fail at the same time. Without jitter, they also retry at
     the same time and can overload it again.
 
@@ -131,13 +131,13 @@ def check_no_jitter(place: Place[Retry]) -> RuleResults:
 
     Choose full jitter, or equal jitter if you need a minimum delay.
     """
-    if place.part.jitter == "none" and place.part.max_retries:
+    if scope.part.jitter == "none" and scope.part.max_retries:
         message = "All callers wait equally long, so they retry at the same time."
         yield "jitter", message, "Choose full or equal jitter.", set_value("Use full jitter", "jitter", "full")
 
 
 @merged_rule("Too many retries", on=Retry, warnings="retry-many retry-grpc-attempts")
-def check_many_retries(place: Place[Retry]) -> MergedResults:
+def check_many_retries(scope: Scope[Retry]) -> MergedResults:
     """Each retry is another call to a provider that is already failing. Call chains multiply them: with three services
     that make 6 attempts each, one call becomes 216. gRPC clients make at most 5 attempts, without a warning.
 
@@ -145,19 +145,19 @@ def check_many_retries(place: Place[Retry]) -> MergedResults:
 
     Lower max retries. For work that must succeed eventually, use a queue.
     """
-    retries = place.part.max_retries or 0
+    retries = scope.part.max_retries or 0
     if retries > MANY_RETRIES:
         message = f"{retries} retries turn each call into up to {retries + 1} calls while the provider is failing."
         fix = f"Use {MANY_RETRIES} or fewer, and a queue for work that must succeed in the end."
         yield "retry-many", "max_retries", message, fix
-    if place.contract.protocol == "grpc" and retries > 4:
+    if scope.contract.protocol == "grpc" and retries > 4:
         message = f"{retries} retries are {retries + 1} attempts; gRPC makes at most 5."
         repair = set_value("Retry 4 times", "max_retries", 4)
         yield "retry-grpc-attempts", "max_retries", message, "Use 4 retries or fewer.", repair
 
 
 @merged_rule("Retry of a write that is not idempotent", on=Retry, errors="retry-unsafe", warnings="retry-without-key")
-def check_unsafe(place: Place[Retry]) -> MergedResults:
+def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     """A call that timed out may have succeeded. If it is retried, it is carried out twice, unless the provider
     recognizes the duplicate by a key that both sides know.
 
@@ -167,11 +167,11 @@ def check_unsafe(place: Place[Retry]) -> MergedResults:
     Name the header with the key, or set max retries to 0. Retrying only on 429 is also safe, because such a call was
     refused before it was processed. If a field of the body identifies the request, say so when you submit.
     """
-    contract = place.contract
-    if not may_repeat_completed_call(place.part):
+    contract = scope.contract
+    if not may_repeat_completed_call(scope.part):
         return
     writes = _list_writes(contract)
-    repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(place.part)}"
+    repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(scope.part)}"
     if contract.idempotent is False and (writes or contract.protocol in ("grpc", "graphql")):
         fix = "Make the provider support an idempotency key, or set max retries to 0."
         repair = set_value("Turn retries off", "max_retries", 0)
@@ -199,7 +199,7 @@ def _list_writes(contract: Contract) -> list[str]:
 @merged_rule(
     "A status that must not be retried", on=Retry, errors="retry-forbidden retry-success", warnings="retry-client-error"
 )
-def check_retried_statuses(place: Place[Retry]) -> MergedResults:
+def check_retried_statuses(scope: Scope[Retry]) -> MergedResults:
     """A status below 400 means that the work is done. A 4xx status other than 408, 425 and 429 means that the request
     is wrong, so it fails again. If the retry list contradicts the error table, a library can only follow one of them.
 
@@ -208,9 +208,9 @@ def check_retried_statuses(place: Place[Retry]) -> MergedResults:
     Remove the status from the list. If a retry does help, give it the action “retry with back-off” in the error table.
     """
     path = "retry_on_statuses"
-    for status in dict.fromkeys(place.part.retry_on_statuses):
-        row = place.contract.find_error_row(status)
-        repair = _stop_retrying(place.part, status)
+    for status in dict.fromkeys(scope.part.retry_on_statuses):
+        row = scope.contract.find_error_row(status)
+        repair = _stop_retrying(scope.part, status)
         if row is not None and row.action in FORBID_RETRY:
             action = labels.format_choice(row.action)
             fix = f"Remove {status} from the list, or change its action in the error table."
@@ -231,7 +231,7 @@ def _stop_retrying(retry: Retry, status: int) -> Repair | None:
 
 
 @rule("retry-credentials", Severity.ERROR, "401 retried more than once", on=Retry)
-def check_credentials(place: Place[Retry]) -> RuleResults:
+def check_credentials(scope: Scope[Retry]) -> RuleResults:
     """After a 401, the consumer refreshes its token and tries once more. This doesn't count as a retry. If the new
     token is refused too, more attempts don't help and may lock the account.
 
@@ -240,8 +240,8 @@ def check_credentials(place: Place[Retry]) -> RuleResults:
 
     Remove 401 from the retry list.
     """
-    retry = place.part
-    row = place.contract.find_error_row(401)
+    retry = scope.part
+    row = scope.contract.find_error_row(401)
     refreshes = row is not None and row.action == "refresh_credentials_and_retry_once"
     if 401 in retry.retry_on_statuses and retry.max_retries and retry.max_retries + refreshes > 1:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
@@ -251,7 +251,7 @@ def check_credentials(place: Place[Retry]) -> RuleResults:
 
 
 @rule("retry-fail-fast", Severity.HINT, "Both retried and failing fast", on=Retry)
-def check_fail_fast(place: Place[Retry]) -> RuleResults:
+def check_fail_fast(scope: Scope[Retry]) -> RuleResults:
     """A status can be retried while the breaker is closed and fail immediately while it is open. If both are stated,
     readers may wonder which one applies. For 502 and 503, this is the usual design.
 
@@ -262,28 +262,28 @@ def check_fail_fast(place: Place[Retry]) -> RuleResults:
     """
     statuses = [
         status
-        for status in dict.fromkeys(place.part.retry_on_statuses)
+        for status in dict.fromkeys(scope.part.retry_on_statuses)
         if status not in UNAVAILABLE_STATUSES
-        and (row := place.contract.find_error_row(status))
+        and (row := scope.contract.find_error_row(status))
         and row.action == "fail_fast"
     ]
-    if statuses and place.part.max_retries != 0:
+    if statuses and scope.part.max_retries != 0:
         message = f"Calls that get {join_with_and(statuses)} are retried until the breaker opens."
         yield "retry_on_statuses", message, "Ignore this if it is intended, or remove them from the list."
 
 
 @rule("retry-promised", Severity.WARNING, "The error table promises a retry that never happens", on=Retry)
-def check_promised_retry(place: Place[Retry]) -> RuleResults:
+def check_promised_retry(scope: Scope[Retry]) -> RuleResults:
     """An error is only retried if its status is in the retry list and max retries is above 0.
 
     Bad: 500 retry with back-off in the error table, retry list 502, 503. Good: retry list 500, 502, 503.
 
     Add the status to the list, or change the action.
     """
-    retry = place.part
+    retry = scope.part
     if retry.max_retries is None:
         return
-    for row in place.contract.errors:
+    for row in scope.contract.errors:
         if row.action not in ASK_FOR_RETRY or row.status is None or not row.status[0].isdigit():
             continue
         if retry.max_retries == 0:
@@ -300,13 +300,13 @@ def check_promised_retry(place: Place[Retry]) -> RuleResults:
 
 
 @rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)
-def check_statuses_without_http(place: Place[Retry]) -> RuleResults:
+def check_statuses_without_http(scope: Scope[Retry]) -> RuleResults:
     """Contracts for gRPC, AMQP, WebSocket and files have no HTTP statuses, so this list has no effect.
 
     Bad: gRPC with retry on 503. Good: gRPC with UNAVAILABLE and retry with back-off in the error table.
 
     Remove the statuses. For gRPC, add codes to the error table instead.
     """
-    protocol = place.contract.protocol
-    if place.part.retry_on_statuses and protocol is not None and protocol not in HTTP:
+    protocol = scope.contract.protocol
+    if scope.part.retry_on_statuses and protocol is not None and protocol not in HTTP:
         yield "retry_on_statuses", f"The protocol {protocol} has no HTTP statuses.", "Remove them; use the error table."

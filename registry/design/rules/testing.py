@@ -6,7 +6,7 @@ from typing import NamedTuple
 from ..record import DesignRecord
 from ..record.findings import Severity
 from ..record.testing import Testing
-from .base import Place, RuleResults, rule
+from .base import RuleResults, Scope, rule
 
 
 class Failure(NamedTuple):
@@ -33,7 +33,7 @@ FAILURES = (
 
 
 @rule("error-scenario-missing", Severity.WARNING, "Untested failure", on=Testing, is_checklist=True)
-def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
+def check_error_scenario_missing(scope: Scope[Testing]) -> RuleResults:
     """These failures happen in every integration: a provider error, a timeout, an expired token, a rate limit, a
     duplicate message. If they were never tested, the consumer may not handle them.
 
@@ -42,13 +42,13 @@ def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
     Add the scenario with its expected result. For critical and high integrations this is a warning, for others a
     suggestion.
     """
-    kind = place.record.overview.type
-    criticality = place.record.overview.criticality
-    if kind is None or not place.part.scenarios:
+    kind = scope.record.overview.type
+    criticality = scope.record.overview.criticality
+    if kind is None or not scope.part.scenarios:
         return
     severity = Severity.WARNING if criticality in ("critical", "high") else Severity.HINT
     scenario_text = " ".join(
-        f"{scenario.title} {scenario.expected}" for scenario in place.part.scenarios if scenario.kind != "happy"
+        f"{scenario.title} {scenario.expected}" for scenario in scope.part.scenarios if scenario.kind != "happy"
     )
     for failure in FAILURES:
         if kind[0].upper() in failure.types and not re.search(failure.words, scenario_text, re.IGNORECASE):
@@ -61,19 +61,19 @@ def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
 
 
 @rule("happy-scenario-missing", Severity.WARNING, "No success scenario", on=Testing, is_checklist=True)
-def check_happy_scenario_missing(place: Place[Testing]) -> RuleResults:
+def check_happy_scenario_missing(scope: Scope[Testing]) -> RuleResults:
     """Failure scenarios only mean something if the normal case works, so it needs a test too.
 
     Bad: five error scenarios only. Good: “An order is paid: the payment is captured once”.
 
     Add a success scenario.
     """
-    if place.part.scenarios and all(scenario.kind == "error" for scenario in place.part.scenarios):
+    if scope.part.scenarios and all(scenario.kind == "error" for scenario in scope.part.scenarios):
         yield "scenarios", "All scenarios are failures.", "Add one for the happy path."
 
 
 @rule("production-untested", Severity.HINT, "No tests in production", on=DesignRecord, is_checklist=True)
-def check_production_untested(place: Place[DesignRecord]) -> RuleResults:
+def check_production_untested(scope: Scope[DesignRecord]) -> RuleResults:
     """Staging always differs from production. A synthetic call every few minutes detects an expired certificate or a
     broken route before users do.
 
@@ -81,6 +81,6 @@ def check_production_untested(place: Place[DesignRecord]) -> RuleResults:
 
     Add production to the test environments.
     """
-    environments = place.record.testing.environments
+    environments = scope.record.testing.environments
     if environments and not any("prod" in (environment.name or "") for environment in environments):
         yield "testing.environments", "Production is not among them.", "Add synthetic monitoring in production."

@@ -3,7 +3,7 @@
 from ..record.durations import format_ms
 from ..record.findings import Repair, Severity
 from ..record.policy import Policy
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_time
 
 MIN_MS = 10
@@ -11,7 +11,7 @@ MIN_MS = 10
 
 
 @merged_rule("Retries do not fit the total timeout", on=Policy, errors="budget-exceeded waits-above-total")
-def check_budget_exceeded(place: Place[Policy]) -> MergedResults:
+def check_budget_exceeded(scope: Scope[Policy]) -> MergedResults:
     """The total timeout covers the whole call: all attempts and the waits between them. If they don't fit, the last
     retries are never made.
 
@@ -21,7 +21,7 @@ def check_budget_exceeded(place: Place[Policy]) -> MergedResults:
     Raise the total timeout, lower the attempt timeout, or make fewer retries. Systems that call yours need a longer
     total timeout than you do.
     """
-    retry, total = place.part.retry, place.part.timeouts.total_ms
+    retry, total = scope.part.retry, scope.part.timeouts.total_ms
     longest = retry.compute_longest_ms()
     waiting = sum(retry.waits_ms() or ())
     if total is None:
@@ -31,7 +31,7 @@ def check_budget_exceeded(place: Place[Policy]) -> MergedResults:
         attempts = f"{retry.attempts} attempts of {format_ms(retry.attempt_timeout_ms)}"
         message = f"{attempts} and waits of {format_ms(waiting)} come to {format_ms(longest)}, {excess}"
         fix = f"Raise the total to {format_ms(longest)}, shorten the attempts, or make fewer retries."
-        yield "budget-exceeded", "timeouts.total_ms", message, fix, _raise_total(place.part)
+        yield "budget-exceeded", "timeouts.total_ms", message, fix, _raise_total(scope.part)
     if retry.attempt_timeout_ms is None and waiting > total:
         fix = f"Raise the total well above {format_ms(waiting)}, or wait less."
         yield "waits-above-total", "timeouts.total_ms", f"The waits come to {format_ms(waiting)}, {excess}", fix
@@ -46,7 +46,7 @@ def _raise_total(policy: Policy) -> Repair:
 
 
 @rule("timeout-tiny", Severity.ERROR, "Timeout too short", on=Policy)
-def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
+def check_tiny_timeout(scope: Scope[Policy]) -> RuleResults:
     """A call within one network takes milliseconds, so a timeout of a few milliseconds ends almost every call. The .NET
     resilience library refuses timeouts below 10 ms: a service doesn't start with them, and a running service keeps its
     old settings and ignores later changes.
@@ -56,8 +56,8 @@ def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
     Use a longer timeout. Check whether you meant seconds.
     """
     timeouts = {
-        "retry.attempt_timeout_ms": place.part.retry.attempt_timeout_ms,
-        "timeouts.total_ms": place.part.timeouts.total_ms,
+        "retry.attempt_timeout_ms": scope.part.retry.attempt_timeout_ms,
+        "timeouts.total_ms": scope.part.timeouts.total_ms,
     }
     for path, value in timeouts.items():
         if value is not None and value < MIN_MS:
@@ -68,7 +68,7 @@ def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
 @merged_rule(
     "A timeout that can never fire", on=Policy, errors="attempt-above-total read-above-total connect-above-total"
 )
-def check_above_total(place: Place[Policy]) -> MergedResults:
+def check_above_total(scope: Scope[Policy]) -> MergedResults:
     """The total timeout ends the whole call, so a longer attempt, read or connect timeout never has an effect, and a
     call that times out is never retried. Some libraries don't start with such settings.
 
@@ -76,20 +76,20 @@ def check_above_total(place: Place[Policy]) -> MergedResults:
 
     Lower that timeout, or raise the total timeout.
     """
-    timeouts, total = place.part.timeouts, place.part.timeouts.total_ms
+    timeouts, total = scope.part.timeouts, scope.part.timeouts.total_ms
     for name, path, limit in (
-        ("attempt", "retry.attempt_timeout_ms", place.part.retry.attempt_timeout_ms),
+        ("attempt", "retry.attempt_timeout_ms", scope.part.retry.attempt_timeout_ms),
         ("read", "timeouts.read_ms", timeouts.read_ms),
         ("connect", "timeouts.connect_ms", timeouts.connect_ms),
     ):
         if limit is not None and total is not None and limit > total:
             message = f"The {name} timeout of {format_ms(limit)} is longer than the total of {format_ms(total)}."
             fix = f"Lower it to {format_ms(total)} or less, or raise the total."
-            yield f"{name}-above-total", path, message, fix, _raise_total(place.part)
+            yield f"{name}-above-total", path, message, fix, _raise_total(scope.part)
 
 
 @rule("connect-above-read", Severity.WARNING, "Connect timeout exceeds read timeout", on=Policy)
-def check_connect_above_read(place: Place[Policy]) -> RuleResults:
+def check_connect_above_read(scope: Scope[Policy]) -> RuleResults:
     """Connecting is usually much faster than waiting for a response. If the connect timeout is longer than the read
     timeout, the two may be swapped.
 
@@ -97,21 +97,21 @@ def check_connect_above_read(place: Place[Policy]) -> RuleResults:
 
     Swap them, or lower the connect timeout.
     """
-    connect, read = place.part.timeouts.connect_ms, place.part.timeouts.read_ms
+    connect, read = scope.part.timeouts.connect_ms, scope.part.timeouts.read_ms
     if connect is not None and read is not None and connect > read:
         message = f"The connect timeout of {format_ms(connect)} is longer than the read timeout of {format_ms(read)}."
         yield "timeouts.connect_ms", message, "Lower it; within one network, 500 ms is enough."
 
 
 @rule("attempt-below-read", Severity.WARNING, "The attempt ends before its own timeouts", on=Policy)
-def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
+def check_attempt_below_read(scope: Scope[Policy]) -> RuleResults:
     """The attempt timeout ends each attempt, so a longer read or connect timeout never has an effect.
 
     Bad: attempt 1 s, read 2 s. Good: attempt 2.5 s, read 2 s.
 
     Raise the attempt timeout, or lower the other timeout.
     """
-    attempt, timeouts = place.part.retry.attempt_timeout_ms, place.part.timeouts
+    attempt, timeouts = scope.part.retry.attempt_timeout_ms, scope.part.timeouts
     for name, value in (("read", timeouts.read_ms), ("connect", timeouts.connect_ms)):
         if attempt is not None and value is not None and attempt < value:
             message = f"An attempt ends after {format_ms(attempt)}, before the {name} timeout of {format_ms(value)}."
@@ -121,7 +121,7 @@ def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
 
 
 @merged_rule("Timeout below the agreed latency", on=Policy, warnings="total-below-latency attempt-below-latency")
-def check_below_latency(place: Place[Policy]) -> MergedResults:
+def check_below_latency(scope: Scope[Policy]) -> MergedResults:
     """The service levels promise that 99 of 100 calls finish within the p99 latency. With a shorter timeout, calls fail
     although the provider keeps its promise, and retries add load exactly when it is slow.
 
@@ -129,9 +129,9 @@ def check_below_latency(place: Place[Policy]) -> MergedResults:
 
     Raise the timeout above the p99, or promise a lower p99.
     """
-    promised, retry = place.record.sla.latency_p99_ms, place.part.retry
+    promised, retry = scope.record.sla.latency_p99_ms, scope.part.retry
     for name, subject, path, limit in (
-        ("total", "Calls", "timeouts.total_ms", place.part.timeouts.total_ms),
+        ("total", "Calls", "timeouts.total_ms", scope.part.timeouts.total_ms),
         ("attempt", "Attempts", "retry.attempt_timeout_ms", retry.attempt_timeout_ms if retry.max_retries else None),
     ):
         if promised is not None and limit is not None and limit < promised:

@@ -15,7 +15,7 @@ from ..record.ordering import Ordering
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
-from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .base import MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_value
 from .standard_rows import is_standard_procedure
 
@@ -37,7 +37,7 @@ def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
     errors="event-topic-unknown ordering-topic-unknown",
     warnings="topology-name-unknown",
 )
-def check_topic_unknown(place: Place[Part]) -> MergedResults:
+def check_topic_unknown(scope: Scope[Part]) -> MergedResults:
     """Events, ordering and the diagram refer to topics by name. A topic that isn't described
     has no retention and no readers. If it doesn't exist, the broker creates it with defaults or drops the message.
 
@@ -45,14 +45,14 @@ def check_topic_unknown(place: Place[Part]) -> MergedResults:
 
     Correct the name, or describe the topic.
     """
-    topics = place.record.topics
+    topics = scope.record.topics
     dead_letter_names = {topic.dead_letter for topic in topics if topic.dead_letter}
     names = {topic.name for topic in topics if topic.name} | dead_letter_names
-    if isinstance(place.part, Topology) and not topics:
+    if isinstance(scope.part, Topology) and not topics:
         return
-    code, *fields = _TOPIC_REFERENCES[type(place.part)]
+    code, *fields = _TOPIC_REFERENCES[type(scope.part)]
     for field in fields:
-        name = getattr(place.part, field)
+        name = getattr(scope.part, field)
         if name is None or name in names or (field == "dead_letter_queue" and not dead_letter_names):
             continue
         fix = "Correct the name, or describe the topic."
@@ -67,7 +67,7 @@ def _correct_name(field: str, name: str, names: set[str]) -> Repair | None:
 
 
 @rule("dead-letter-unknown", Severity.WARNING, "A misspelled dead-letter queue", on=Topic)
-def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
+def check_dead_letter_unknown(scope: Scope[Topic]) -> RuleResults:
     """A dead-letter queue needs no row of its own. But if an unused row has almost its name, one of the two is probably
     misspelled, and the broker would create another queue or drop the message.
 
@@ -75,7 +75,7 @@ def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
 
     Correct one of the names.
     """
-    record, name = place.record, place.part.dead_letter
+    record, name = scope.record, scope.part.dead_letter
     if name is None or find_topic(record, name):
         return
     rows = {topic.name for topic in record.topics if topic.name and not (topic.dead_letter or topic.consumer_groups)}
@@ -84,7 +84,7 @@ def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
 
 
 @rule("dead-letter-itself", Severity.ERROR, "Circular dead-letter destinations", on=Topic)
-def check_dead_letter_itself(place: Place[Topic]) -> RuleResults:
+def check_dead_letter_itself(scope: Scope[Topic]) -> RuleResults:
     """If a message that can't be processed returns to its own topic, it fails again and again without end.
 
     Bad: orders sends dead letters to orders; or orders to a, and a to orders. Good: orders to orders.dlq, which sends
@@ -92,21 +92,21 @@ def check_dead_letter_itself(place: Place[Topic]) -> RuleResults:
 
     Choose a destination that doesn't lead back to this topic.
     """
-    seen = [place.part.name]
-    topic: Topic | None = place.part
+    seen = [scope.part.name]
+    topic: Topic | None = scope.part
     while topic is not None and topic.dead_letter is not None:
-        if topic.dead_letter == place.part.name:
+        if topic.dead_letter == scope.part.name:
             message = f"Circular dead-letter destinations: {' → '.join(map(str, seen))} → {seen[0]}."
             yield "dead_letter", message, "Remove the circular reference."
             return
         if topic.dead_letter in seen:
             return
         seen.append(topic.dead_letter)
-        topic = find_topic(place.record, topic.dead_letter)
+        topic = find_topic(scope.record, topic.dead_letter)
 
 
 @rule("dead-letter-retention", Severity.WARNING, "Dead letters are kept no longer than messages", on=Topic)
-def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
+def check_dead_letter_retention(scope: Scope[Topic]) -> RuleResults:
     """People need time to notice a dead letter, fix the cause and send it back. If it is kept no longer than other
     messages, it may be deleted before that.
 
@@ -114,20 +114,20 @@ def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
 
     Keep dead letters longer.
     """
-    target = find_topic(place.record, place.part.dead_letter)
-    if target is None or target is place.part or target.retention is None or place.part.retention is None:
+    target = find_topic(scope.record, scope.part.dead_letter)
+    if target is None or target is scope.part or target.retention is None or scope.part.retention is None:
         return
-    if to_seconds(target.retention) <= to_seconds(place.part.retention):
-        retention, own_retention = format_duration(target.retention), format_duration(place.part.retention)
+    if to_seconds(target.retention) <= to_seconds(scope.part.retention):
+        retention, own_retention = format_duration(target.retention), format_duration(scope.part.retention)
         message = f"{target.name} keeps {retention}, this topic {own_retention}."
-        days = to_seconds(place.part.retention) // 86_400 + 7
+        days = to_seconds(scope.part.retention) // 86_400 + 7
         pointer = f"/topics{pointers.format_key_step(target.name or '')}.retention"
         repair = set_value(f"Keep dead letters for {days:,} days", pointer, f"P{days}D")
         yield "dead_letter", message, "Keep dead letters longer than messages.", repair
 
 
 @rule("queue-partitions", Severity.WARNING, "A queue with partitions", on=Topic)
-def check_queue_partitions(place: Place[Topic]) -> RuleResults:
+def check_queue_partitions(scope: Scope[Topic]) -> RuleResults:
     """A queue delivers each message to one consumer and has no partitions. If it has partitions, it is a topic, where
     order and consumers work differently.
 
@@ -135,18 +135,18 @@ def check_queue_partitions(place: Place[Topic]) -> RuleResults:
 
     Correct the kind, or the number of partitions.
     """
-    if place.part.kind == "queue" and (place.part.partitions or 1) > 1:
+    if scope.part.kind == "queue" and (scope.part.partitions or 1) > 1:
         repair = set_value("Make it a topic", "kind", "topic")
         yield (
             "partitions",
-            f"A queue has no {place.part.partitions:,} partitions.",
+            f"A queue has no {scope.part.partitions:,} partitions.",
             "Make it a topic, or use 1.",
             repair,
         )
 
 
 @rule("replication-below-rpo", Severity.WARNING, "Data loss if one broker fails", on=Topic)
-def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
+def check_replication_below_rpo(scope: Scope[Topic]) -> RuleResults:
     """With a replication factor of 1, each message is stored on only one broker. If that broker's disk fails, its
     messages are lost.
 
@@ -154,7 +154,7 @@ def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
 
     Use a replication factor of at least 3, or a longer RPO.
     """
-    rpo, factor = place.record.sla.rpo, place.part.replication_factor
+    rpo, factor = scope.record.sla.rpo, scope.part.replication_factor
     if rpo is not None and factor == 1:
         message = f"There is only one replica, but the RPO is {format_duration(rpo)}."
         repair = set_value("Use 3 replicas", "replication_factor", 3)
@@ -162,7 +162,7 @@ def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
 
 
 @rule("retention-below-rto", Severity.ERROR, "Retention shorter than the recovery time", on=Topic)
-def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
+def check_retention_below_rto(scope: Scope[Topic]) -> RuleResults:
     """A consumer may be down for as long as the RTO. If messages are kept for a shorter time, some are deleted before
     it returns.
 
@@ -170,7 +170,7 @@ def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
 
     Keep messages for longer than the RTO, ideally long enough for a weekend.
     """
-    rto, retention = place.record.sla.rto, place.part.retention
+    rto, retention = scope.record.sla.rto, scope.part.retention
     if rto is not None and retention is not None and to_seconds(retention) < to_seconds(rto):
         yield (
             "retention",
@@ -181,15 +181,15 @@ def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
 
 
 @rule("ordering-uncovered", Severity.HINT, "No ordering stated for a topic", on=Topic, is_checklist=True)
-def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
+def check_ordering_uncovered(scope: Scope[Topic]) -> RuleResults:
     """If only some topics state their ordering, readers don't know whether the others were forgotten.
 
     Example: ordering for orders.events only, topics orders.events and stock.events. Better: none for stock.events.
 
     State the ordering, even if it is “none”.
     """
-    name = place.part.name
-    record = place.record
+    name = scope.part.name
+    record = scope.record
     if not name or not record.ordering:
         return
     if name not in {*iter_dead_letter_queues(record), *(ordering.topic for ordering in record.ordering)}:
@@ -198,7 +198,7 @@ def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
 
 
 @merged_rule("The key does not keep the order", on=Ordering, errors="strict-without-key strict-scope-differs")
-def check_strict_order(place: Place[Ordering]) -> MergedResults:
+def check_strict_order(scope: Scope[Ordering]) -> MergedResults:
     """A broker keeps the order within one partition, and the key determines the partition. Without a key, or with
     another one than the order is promised for, two messages of one customer can be processed in the wrong sequence.
 
@@ -206,22 +206,22 @@ def check_strict_order(place: Place[Ordering]) -> MergedResults:
 
     Use the same field for the scope and the key, or choose a weaker guarantee. Global order needs one partition.
     """
-    scope, topic = place.part.scope, find_topic(place.record, place.part.topic)
-    if place.part.guarantee != "strict" or topic is None or (topic.partitions or 1) == 1:
+    ordered_by, topic = scope.part.scope, find_topic(scope.record, scope.part.topic)
+    if scope.part.guarantee != "strict" or topic is None or (topic.partitions or 1) == 1:
         return
-    if topic.key is None and scope is None:
+    if topic.key is None and ordered_by is None:
         fix = "State the scope or the topic's key, use 1 partition, or choose a weaker guarantee."
         yield "strict-without-key", "guarantee", f"{topic.name} has {topic.partitions:,} partitions and no key.", fix
-    if is_global(place.part):
+    if is_global(scope.part):
         message = f"Global order cannot be kept over {topic.partitions:,} partitions."
         yield "strict-scope-differs", "scope", message, "Use 1 partition, or a key."
-    elif scope and topic.key is not None and topic.key.lower() not in scope.lower():
-        message = f"The order is promised per {derive_key(place.part) or scope}, but the key is {topic.key}."
+    elif ordered_by and topic.key is not None and topic.key.lower() not in ordered_by.lower():
+        message = f"The order is promised per {derive_key(scope.part) or ordered_by}, but the key is {topic.key}."
         yield "strict-scope-differs", "scope", message, "Make them the same."
 
 
 @rule("strict-with-dead-letters", Severity.HINT, "Dead letters break the order", on=Ordering)
-def check_strict_with_dead_letters(place: Place[Ordering]) -> RuleResults:
+def check_strict_with_dead_letters(scope: Scope[Ordering]) -> RuleResults:
     """When a message becomes a dead letter, the messages after it are still processed. If it is redriven later, it
     arrives after them.
 
@@ -231,28 +231,28 @@ def check_strict_with_dead_letters(place: Place[Ordering]) -> RuleResults:
     Stop processing messages with the same key until this one is fixed, or ignore messages that are older than the
     current state. State your choice in the notes.
     """
-    topic = find_topic(place.record, place.part.topic)
-    if place.part.guarantee == "strict" and topic is not None and topic.dead_letter and not place.part.notes:
+    topic = find_topic(scope.record, scope.part.topic)
+    if scope.part.guarantee == "strict" and topic is not None and topic.dead_letter and not scope.part.notes:
         message = "A redriven message arrives out of order."
         yield "notes", message, "Explain in the notes how this is handled."
 
 
 @rule("strict-on-queue", Severity.WARNING, "Strict order on a queue", on=Ordering)
-def check_strict_on_queue(place: Place[Ordering]) -> RuleResults:
+def check_strict_on_queue(scope: Scope[Ordering]) -> RuleResults:
     """A queue delivers each message to any free consumer. With two consumers, the second message may be finished first.
 
     Bad: strict order on a queue. Good: a topic with a key, or a queue with one active consumer, stated in the notes.
 
     Use a topic with a key, or state how you make sure that only one consumer is active.
     """
-    topic = find_topic(place.record, place.part.topic)
-    if place.part.guarantee == "strict" and topic is not None and topic.kind == "queue" and not place.part.notes:
+    topic = find_topic(scope.record, scope.part.topic)
+    if scope.part.guarantee == "strict" and topic is not None and topic.kind == "queue" and not scope.part.notes:
         message = f"{topic.name} is a queue; its consumers process messages in parallel."
         yield "guarantee", message, "Explain in the notes how the order is kept."
 
 
 @rule("fifo-without-order", Severity.HINT, "A FIFO queue without strict order", on=Ordering)
-def check_fifo_without_order(place: Place[Ordering]) -> RuleResults:
+def check_fifo_without_order(scope: Scope[Ordering]) -> RuleResults:
     """Readers take “FIFO” for a promise of strict order. A FIFO queue delivers messages in order, but with several
     consumers or redelivery they may not be finished in order.
 
@@ -260,13 +260,13 @@ def check_fifo_without_order(place: Place[Ordering]) -> RuleResults:
 
     State which of the two applies.
     """
-    notes = (place.part.notes or "").lower()
-    if place.part.guarantee in ("best_effort", "none") and re.search(r"\bfifo\b", notes) and "no strict" not in notes:
+    notes = (scope.part.notes or "").lower()
+    if scope.part.guarantee in ("best_effort", "none") and re.search(r"\bfifo\b", notes) and "no strict" not in notes:
         yield "notes", "The notes say FIFO, but the order is not strict.", "Correct one of the two."
 
 
 @rule("deduplication-none", Severity.WARNING, "Duplicates are processed twice", on=Deduplication)
-def check_deduplication_none(place: Place[Deduplication]) -> RuleResults:
+def check_deduplication_none(scope: Scope[Deduplication]) -> RuleResults:
     """Every broker delivers some messages again, for example after a crash, a timeout or a redrive. Without
     deduplication, they are processed twice.
 
@@ -274,13 +274,13 @@ def check_deduplication_none(place: Place[Deduplication]) -> RuleResults:
 
     Choose a strategy, or explain when you submit why processing a message twice does no harm.
     """
-    if place.part.strategy == "none" and (place.record.topics or place.record.events):
+    if scope.part.strategy == "none" and (scope.record.topics or scope.record.events):
         message = "A message delivered twice is processed twice."
         yield "strategy", message, "Choose a strategy, or explain why this is safe."
 
 
 @rule("deduplication-window-short", Severity.WARNING, "Deduplication window too short", on=Deduplication)
-def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults:
+def check_deduplication_window_short(scope: Scope[Deduplication]) -> RuleResults:
     """A message can be delivered again for as long as it is kept, by a replay or a redrive. If its ID has been deleted
     by then, it is processed twice.
 
@@ -288,8 +288,8 @@ def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults
 
     Keep IDs at least as long as the longest retention, including that of dead letters.
     """
-    window = place.part.window
-    retentions = [(to_seconds(topic.retention), topic) for topic in place.record.topics if topic.retention is not None]
+    window = scope.part.window
+    retentions = [(to_seconds(topic.retention), topic) for topic in scope.record.topics if topic.retention is not None]
     if window is None or not retentions:
         return
     longest, topic = max(retentions, key=lambda entry: entry[0])
@@ -301,7 +301,7 @@ def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults
 
 
 @rule("deduplication-below-retries", Severity.WARNING, "Deduplication window shorter than retries", on=Deduplication)
-def check_deduplication_below_retries(place: Place[Deduplication]) -> RuleResults:
+def check_deduplication_below_retries(scope: Scope[Deduplication]) -> RuleResults:
     """A retry may repeat a call that succeeded. If its key is deleted before the last retry, the call is processed
     twice.
 
@@ -309,10 +309,10 @@ def check_deduplication_below_retries(place: Place[Deduplication]) -> RuleResult
 
     Keep IDs longer than a call with all its retries can take.
     """
-    window = place.part.window
-    if window is None or place.part.strategy in (None, "none"):
+    window = scope.part.window
+    if window is None or scope.part.strategy in (None, "none"):
         return
-    for contract in place.record.contracts:
+    for contract in scope.record.contracts:
         policy = contract.policy
         limits_ms = [
             limit for limit in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if limit is not None
@@ -328,7 +328,7 @@ def check_deduplication_below_retries(place: Place[Deduplication]) -> RuleResult
 
 
 @rule("check-then-insert", Severity.WARNING, "Event ID not inserted first", on=Deduplication)
-def check_insert_order(place: Place[Deduplication]) -> RuleResults:
+def check_insert_order(scope: Scope[Deduplication]) -> RuleResults:
     """If an event is delivered twice at the same time, both deliveries can look up the ID, find nothing and process the
     event. To prevent this, insert the ID under a unique key, in the same transaction as the effect.
 
@@ -337,8 +337,8 @@ def check_insert_order(place: Place[Deduplication]) -> RuleResults:
 
     State in the notes that the ID is inserted first, under a unique key. The template's own procedure is accepted.
     """
-    notes = place.part.notes
-    if place.part.strategy != "processed_events" or is_standard_procedure(notes or ""):
+    notes = scope.part.notes
+    if scope.part.strategy != "processed_events" or is_standard_procedure(notes or ""):
         return
     if notes is None:
         yield (
@@ -360,7 +360,7 @@ def _is_atomic(notes: str) -> bool:
 
 
 @rule("deduplication-key-missing", Severity.WARNING, "Idempotency key is never sent", on=Deduplication)
-def check_deduplication_key_missing(place: Place[Deduplication]) -> RuleResults:
+def check_deduplication_key_missing(scope: Scope[Deduplication]) -> RuleResults:
     """Deduplication by idempotency key needs a key in each call. If no contract names the header, consumers don't send
     one.
 
@@ -368,9 +368,9 @@ def check_deduplication_key_missing(place: Place[Deduplication]) -> RuleResults:
 
     Name the header in the contract.
     """
-    contracts = place.record.contracts
+    contracts = scope.record.contracts
     if (
-        place.part.strategy == "idempotency_key"
+        scope.part.strategy == "idempotency_key"
         and contracts
         and not any(contract.idempotency_header for contract in contracts)
     ):
@@ -378,7 +378,7 @@ def check_deduplication_key_missing(place: Place[Deduplication]) -> RuleResults:
 
 
 @rule("strong-with-lag", Severity.WARNING, "Strong consistency with a lag", on=Consistency)
-def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
+def check_strong_with_lag(scope: Scope[Consistency]) -> RuleResults:
     """Strong consistency means that everyone sees a change immediately. With a lag, or with events between the systems,
     consistency is eventual.
 
@@ -386,19 +386,19 @@ def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
 
     Choose eventual, or remove the lag.
     """
-    if place.part.model != "strong":
+    if scope.part.model != "strong":
         return
-    if place.part.max_lag_seconds:
-        message = f"Consistency is strong, but a lag of {format_seconds(place.part.max_lag_seconds)} is accepted."
+    if scope.part.max_lag_seconds:
+        message = f"Consistency is strong, but a lag of {format_seconds(scope.part.max_lag_seconds)} is accepted."
         repair = set_value("Choose eventual", "model", "eventual")
         yield "model", message, "Choose eventual, or remove the lag.", repair
-    if place.record.overview.type == "asynchronous":
+    if scope.record.overview.type == "asynchronous":
         repair = set_value("Choose eventual", "model", "eventual")
         yield "model", "Strong cannot hold over asynchronous messages.", "Choose eventual or causal.", repair
 
 
 @rule("lag-below-retries", Severity.WARNING, "The lag is shorter than a retry may take", on=Consistency)
-def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
+def check_lag_below_retries(scope: Scope[Consistency]) -> RuleResults:
     """If a call with its retries may take 30 seconds, the data of both sides can differ for that long. A shorter
     acceptable lag is exceeded at the first failure.
 
@@ -406,9 +406,9 @@ def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
 
     Accept a longer lag, or shorten the total timeout.
     """
-    lag = place.part.max_lag_seconds
-    totals = [total for contract in place.record.contracts if (total := contract.policy.timeouts.total_ms) is not None]
-    if place.part.model in ("eventual", "causal") and lag is not None and totals and lag * 1_000 < max(totals):
+    lag = scope.part.max_lag_seconds
+    totals = [total for contract in scope.record.contracts if (total := contract.policy.timeouts.total_ms) is not None]
+    if scope.part.model in ("eventual", "causal") and lag is not None and totals and lag * 1_000 < max(totals):
         message = f"A lag of at most {format_seconds(lag)} is accepted, but a call may take {format_ms(max(totals))}."
         seconds = -(-max(totals) // 1_000)
         repair = set_value(f"Accept a lag of {format_seconds(seconds)}", "max_lag_seconds", seconds)
@@ -416,14 +416,14 @@ def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
 
 
 @rule("saga-single-step", Severity.HINT, "A saga of one step", on=Saga)
-def check_saga_single_step(place: Place[Saga]) -> RuleResults:
+def check_saga_single_step(scope: Scope[Saga]) -> RuleResults:
     """A saga undoes earlier steps when a later one fails. With a single step, there is nothing to undo.
 
     Example: one step, reserve stock. Either the other steps are missing, or a simple call is enough.
 
     Add the other steps, or leave the saga out.
     """
-    if len(place.part.steps) == 1:
+    if len(scope.part.steps) == 1:
         yield "steps", "With a single step, there is nothing to undo.", "Add the other steps, or leave the saga out."
 
 

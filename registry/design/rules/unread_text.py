@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from ..record import DesignRecord, pointers
 from ..record.policy import Policy
 from ..unread_text import SUBJECTS, Statement, group_notes, list_overview_statements, list_statements
-from .base import MergedResults, Place, merged_rule
+from .base import MergedResults, Scope, merged_rule
 
 CODES = ("note-beside-blank", "note-contradicts")
 MAIN_FIELDS = {"retry": "max_retries", "circuit_breaker": "failure_percent", "timeouts": "read_ms"}
@@ -19,7 +19,7 @@ _REFUSAL = re.compile(r"(?i)\b(?:no|not|none|never|disabled|forbidden|without|n/
 
 
 @merged_rule("A note about a live setting", on=DesignRecord, hints=" ".join(CODES))
-def check_notes_about_settings(place: Place[DesignRecord]) -> MergedResults:
+def check_notes_about_settings(scope: Scope[DesignRecord]) -> MergedResults:
     """Services follow the fields, and never the notes. An import keeps the text that it can't read as a note. Up to
     version 0.5.0, it then added default settings, which may contradict that text.
 
@@ -28,14 +28,14 @@ def check_notes_about_settings(place: Place[DesignRecord]) -> MergedResults:
     Enter the values that the note means. Then remove its text, unless it explains them.
     """
     statements: dict[str | None, list[Statement]] = {}
-    for name, notes in group_notes(place.part).items():
+    for name, notes in group_notes(scope.part).items():
         for note in notes:
             statements.setdefault(name, []).extend(list_statements(note))
     general = [statement for statement in statements.pop(None, []) if statement.mentions]
-    for statement in list_overview_statements(place.part):
+    for statement in list_overview_statements(scope.part):
         if not any(statement.text in other.text for other in general[:MAX_STATEMENTS]):
             general.append(statement)
-    contracts = place.part.contracts
+    contracts = scope.part.contracts
     for step, contract in zip(pointers.list_item_steps(contracts), contracts, strict=True):
         relevant = [*statements.get(contract.name, []), *general][:MAX_STATEMENTS]
         for code, path, message, fix in _check_policy(contract.policy, relevant):

@@ -11,7 +11,7 @@ from registry.design.definitions.bodies import WITH_JSON, get_body, validate_exa
 from registry.design.definitions.envelopes import has_whole_envelope
 from registry.design.record import characters, documents, pointers
 from registry.design.record.events import Event
-from registry.design.rules.base import Place, iter_places
+from registry.design.rules.base import Scope, iter_scopes
 from registry.design.rules.events import check_event_envelope
 
 from .base import Importer, ImportOptions, ImportResult, Note
@@ -86,30 +86,30 @@ def _drop_wrong_examples(imported: ImportResult) -> ImportResult:
     The importers check examples within a small limit. This goes as far as the rules do, in their order.
     """
     record = documents.parse_stored(imported.document)
-    places = [place for place in iter_places(record, None) if isinstance(place.part, WITH_JSON)]
-    if not any(get_body(place.part).example for place in places):
+    places = [scope for scope in iter_scopes(record, None) if isinstance(scope.part, WITH_JSON)]
+    if not any(get_body(scope.part).example for scope in places):
         return imported
     notes = []
     with schemas.limit_validation(steps=2 * schemas.MAX_TOTAL_STEPS):
-        for place in places:
-            body = get_body(place.part)
+        for scope in places:
+            body = get_body(scope.part)
             if body.schema and body.example is None:
                 schemas.reserve_nodes(body.schema)
-            elif text := _describe_wrong_example(place):
-                pointer = pointers.join(place.pointer, body.example_field)
+            elif text := _describe_wrong_example(scope):
+                pointer = pointers.join(scope.pointer, body.example_field)
                 record = documents.replace_value(record, pointer, None)
                 notes.append(Note(None, "", pointer, text, "left"))
     return replace(imported, document=documents.dump(record), left_out=(*imported.left_out, *notes))
 
 
-def _describe_wrong_example(place: Place[Any]) -> str:
-    if (comparison := validate_example(get_body(place.part))) and comparison.wrong:
+def _describe_wrong_example(scope: Scope[Any]) -> str:
+    if (comparison := validate_example(get_body(scope.part))) and comparison.wrong:
         return f"Example does not match its schema: {comparison.wrong[0][:200]}."
     # Without a schema, the example is all that is known of the event.
-    event = place.part
+    event = scope.part
     if not (isinstance(event, Event) and event.data_schema and event.example and has_whole_envelope(event)):
         return ""
-    for finding in check_event_envelope(place):
+    for finding in check_event_envelope(scope):
         return f"Example is not a valid CloudEvent: {finding[1]}"
     envelope = schemas.read(event.example).value
     for field in ("type", "source"):
