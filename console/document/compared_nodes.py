@@ -2,13 +2,15 @@
 
 from collections.abc import Iterator
 from functools import cached_property
-from typing import Any
+from typing import Any, Self
 
-from console.document.nodes import RECORD_SPEC, Node, get_item_spec
+from console.document.nodes import Node
 from registry.design.diff.matching import find_moved, match
 from registry.design.fields.specs import Spec, get_specs
 from registry.design.record import DesignRecord, pointers
+from registry.design.record.base import Part
 from registry.design.writing.identities import Identities
+from registry.design.writing.places import get_item_spec
 
 
 class ComparedNode(Node):
@@ -17,16 +19,13 @@ class ComparedNode(Node):
     earlier: Any = None
 
     @classmethod
-    def from_records(
-        cls, before: DesignRecord, after: DesignRecord, identities: Identities | None = None
-    ) -> "ComparedNode":
-        root = cls(RECORD_SPEC, after)
-        root.identities = identities or Identities()
+    def from_records(cls, before: DesignRecord, after: DesignRecord, identities: Identities | None = None) -> Self:
+        root = cls.from_record(after, identities)
         root.earlier, root.change = before, "" if before == after else "changed"
         return root
 
     @cached_property
-    def children(self) -> list[Node]:
+    def children(self) -> list[Self]:
         if self.spec.kind == "group":
             return [
                 self._build_child(spec, getattr(self.earlier, spec.name), getattr(self.stored, spec.name))
@@ -34,8 +33,13 @@ class ComparedNode(Node):
             ]
         return self._build_rows() if self.spec.kind == "items" else []
 
-    def _build_child(self, spec: Spec, earlier: Any, stored: Any, index: int | None = None) -> "ComparedNode":
-        child = ComparedNode(spec, stored, self, index)
+    def build_row(self, part: Part | None = None, index: int | None = None, identity: str = "") -> Self:
+        row = super().build_row(part, index, identity)
+        row.earlier = row.stored
+        return row
+
+    def _build_child(self, spec: Spec, earlier: Any, stored: Any, index: int | None = None) -> Self:
+        child = type(self)(spec, stored, self, index)
         child.earlier = earlier
         if self.change in ("added", "removed") and stored not in (None, ()):
             child.change = self.change
@@ -43,13 +47,13 @@ class ComparedNode(Node):
             child.change = "changed"
         return child
 
-    def _build_rows(self) -> list[Node]:
+    def _build_rows(self) -> list[Self]:
         spec = get_item_spec(self.spec)
         is_same = self.earlier == self.stored
         origins = {index: index for index in range(len(self.stored))} if is_same else match(self.earlier, self.stored)
         moved_indexes = set() if is_same else find_moved(origins)
-        identities = self.identities.get(self.place, len(self.stored))
-        rows: list[Node] = []
+        identities = self.identities.get(self.id, len(self.stored))
+        rows: list[Self] = []
         for index, step in enumerate(pointers.list_item_steps(self.stored)):
             earlier = self.earlier[origins[index]] if index in origins else spec.inner()
             row = self._build_child(spec, earlier, self.stored[index], index)

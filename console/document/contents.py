@@ -16,7 +16,7 @@ class Entry(NamedTuple):
 
 
 def build_entry(node: Node, depth: int = 0) -> Entry:
-    return Entry(node.short_title, node.block.anchor.format(*node.numbers), depth)
+    return Entry(node.short_title, node.anchor, depth)
 
 
 def list_entries(sheet: Sheet) -> list[Entry]:
@@ -37,7 +37,7 @@ def list_entries(sheet: Sheet) -> list[Entry]:
 
 
 def _list_parts(contract: Node, sheet: Sheet) -> list[Entry]:
-    anchor, entries = build_entry(contract).anchor, []
+    anchor, entries = contract.anchor, []
     if shows_policy(contract, sheet):
         entries.append(Entry("Retries and timeouts", f"{anchor}-policy", 2))
     for items in (contract["operations"], contract["definition"]["frames"], contract["errors"]):

@@ -34,10 +34,6 @@ class Drawing:
         return f"block-{self.node.address}"
 
     @property
-    def anchor(self) -> str:
-        return self.node.block.anchor.format(*self.node.numbers)
-
-    @property
     def title(self) -> str:
         return self.node.block_title
 
@@ -117,7 +113,7 @@ class Drawing:
     def _is_wished(self) -> bool:
         node = self.node
         for wish in self.sheet.unfolded:
-            if wish in ("all", node.place, node.place.rpartition(".")[0]) or wish.startswith(node.pointer):
+            if wish in ("all", node.id, node.id.rpartition(".")[0]) or wish.startswith(node.pointer):
                 return True
         return False
 

@@ -13,8 +13,8 @@ def list_changed_nodes(changes: Iterable[Change], *roots: Node) -> list[Node]:
     """
     nodes = []
     for change in _list_outermost(changes):
-        candidates = [root.find_nearest_place(change["place"]) for root in roots]
-        nodes.append(max(candidates, key=lambda node: len(node.place)))
+        candidates = [root.find_nearest_by_id(change["place"]) for root in roots]
+        nodes.append(max(candidates, key=lambda node: len(node.id)))
     return nodes
 
 
@@ -38,7 +38,7 @@ def name_changes(changes: list[Change], *roots: Node) -> str:
     if not node.is_block:
         name += f", {node.label_in_block}"
     if is_about_item(first):
-        if node.place != first["place"]:
+        if node.id != first["place"]:
             name += _find_key(changes, first["place"], node)
         if first["before"] is None:
             name += " added"

@@ -105,7 +105,7 @@ def _compare(revision: Revision, first: int, last: int) -> dict[str, object]:
     flat_before, flat_after = draft_history.rebuild(revision, first - 1), draft_history.rebuild(revision, last)
     before, after = flat_before.to_draft(), flat_after.to_draft()
     nodes = list_changed_nodes(flat_after.list_changes_since(flat_before), _build_root(after), _build_root(before))
-    blocks = {node.find_block().place: node.block_path for node in nodes}
+    blocks = {node.find_block().id: node.block_path for node in nodes}
     return draw_document(Sheet(after.marked.record, before.marked.record)) | {"blocks": blocks}
 
 
@@ -147,4 +147,4 @@ def _list_changes_of_block(place: str, flat: FlatDraft, earlier: FlatDraft) -> l
         if is_deleted or (change["before"] is None and change["place"] == place):
             return [inner for inner in changes if is_within(inner["place"], change["place"])]
     root = _build_root(flat.to_draft())
-    return [change for change in changes if root.find_nearest_place(change["place"]).find_block().place == place]
+    return [change for change in changes if root.find_nearest_by_id(change["place"]).find_block().id == place]

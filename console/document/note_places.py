@@ -38,9 +38,8 @@ def takes_paragraph(block: Node) -> bool:
 def find_explained_block(note: Node) -> Node | None:
     if note.stored.about is None:
         return None
-    *_, root = note.walk_up()
-    block = root.find_nearest(note.stored.about)
-    if block.pointer == note.stored.about and block.is_block and takes_paragraph(block):
+    block = note.root.find(note.stored.about)
+    if block and block.is_block and takes_paragraph(block):
         return block
     return None
 

@@ -39,7 +39,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     version.revision.integration = integration
     sheet = VersionSheet(request, integration, version)
     if "edit" in request.GET and sheet.is_editable:
-        sheet.form = BlockForm.open(version.revision, sheet.root.find_nearest(request.GET["edit"]).place, sheet.names)
+        sheet.form = BlockForm.open(version.revision, sheet.root.find_nearest(request.GET["edit"]).id, sheet.names)
     return render_page(sheet)
 
 

@@ -78,8 +78,8 @@ def _draw_attributes(sheet: Sheet, block: Node, *, is_change: bool) -> SafeStrin
     if is_change:
         attributes += SafeString(' tabindex="-1" data-change')
     if sheet.has_fields and block.change != "removed":
-        attributes += format_html(' data-block="{}" data-title="{}"', block.place, block.block_path)
-    if checksum := sheet.remark_checksums.get(block.place):
+        attributes += format_html(' data-block="{}" data-title="{}"', block.id, block.block_path)
+    if checksum := sheet.remark_checksums.get(block.id):
         attributes += format_html(' data-remarks="{}"', checksum)
     return attributes
 
@@ -115,11 +115,11 @@ def render_body(drawing: Drawing) -> SafeString:
 def _render_line(drawing: Drawing) -> SafeString:
     """A template would take longer for 200 of these than for the rest of the page."""
     if not drawing.sheet.own_url:
-        return format_html('<p class="folded-line" id="{}">{}</p>', drawing.anchor, drawing.title)
+        return format_html('<p class="folded-line" id="{}">{}</p>', drawing.node.anchor, drawing.title)
     return format_html(
         '<p class="folded-line" id="{0}"><a href="{1}&amp;show={2}#{0}" data-unfolds>{3}</a> '
         '<span class="soft">{4}</span></p>',
-        drawing.anchor,
+        drawing.node.anchor,
         drawing.sheet.own_url,
         drawing.node.fragment,
         drawing.title,
@@ -145,6 +145,6 @@ def _render_add_line(drawing: Drawing, context: dict[str, Any]) -> SafeString:
         return SafeString()
     if ".policy." in node.pattern:
         context["options"] = sheet.names.list_options(node.spec.name, node)
-    if sheet.refused_line.get("place") == node.place:
+    if sheet.refused_line.get("place") == node.id:
         context["refused"] = sheet.refused_line
     return render_to_string("console/document/add_line.html", context | {"protocols": get_args(Protocol)})

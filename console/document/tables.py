@@ -48,7 +48,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
         "is-stacked" if len(classes_by_column) > MAX_COLUMNS or items.pattern == "topics" else "is-plain",
         items.label,
         items.address,
-        items.place,
+        items.id,
         format_html_join("", '<th scope="col" class="{}">{}</th>', headings),
         SafeString("\n".join(drawn_rows)),
     )
@@ -91,8 +91,8 @@ def _draw_row(
         cells.append(("row-buttons", "", ""))
     return format_html(
         '<tr id="{}" data-row="{}" data-title="{}"{}>{}</tr>',
-        table_layouts.get_layout(items).anchor.format(*row.numbers) or f"row-{row.address}",
-        row.place,
+        row.anchor or f"row-{row.address}",
+        row.id,
         row.label,
         SafeString(' class="is-new"' if is_new else ""),
         format_html_join("\n", '<td class="{}" data-label="{}">{}</td>', cells),
@@ -106,6 +106,6 @@ def draw_row_buttons(row: Node) -> SafeString:
         if verb == "delete" and row.is_block:
             # A cross in the corner of a block would read as "close".
             classes, content = "button is-small is-quiet", escape(label)
-        buttons.append((classes, verb, row.place, label, row.label, content))
+        buttons.append((classes, verb, row.id, label, row.label, content))
     button = '<button class="{0}" name="act" value="{1}:{2}" title="{3}" aria-label="{3}: {4}">{5}</button>'
     return format_html_join("", button, buttons)

@@ -81,7 +81,7 @@ def draw_field_attributes(sheet: Sheet, node: Node) -> SafeString:
     """Return the value's place and its text as it is typed, from which the script makes a field."""
     if not sheet.has_fields or not node.is_typed or node.change == "removed":
         return SafeString()
-    attributes = format_html(' data-place="{}" data-text="{}"', node.place, sheet.names.write(node))
+    attributes = format_html(' data-place="{}" data-text="{}"', node.id, sheet.names.write(node))
     if custom_field := sheet.names.find_custom_field(node):
         attributes += format_html(' data-field="{}"', json.dumps(describe_custom_field(node, custom_field)))
     return attributes

@@ -128,10 +128,10 @@ class VersionSheet(DiscussedSheet):
             return set()
         wishes = [*self.unfolded, *self.addresses_with_remarks, self.refused_line.get("place", "")]
         if self.form:
-            wishes.append(self.form.node.place)
+            wishes.append(self.form.node.id)
         for block, notes in self.placed_notes.by_block.items():
             if any(_is_wished(note, wishes) for note in notes):
-                wishes.append(block.place)
+                wishes.append(block.id)
         return {contract for contract in contracts if not _is_wished(contract, wishes)}
 
     def find_drawn_block(self, node: Node) -> Node:
@@ -170,7 +170,7 @@ class VersionSheet(DiscussedSheet):
             remarks[self.root.descend(address).find_block().address].append(sentence)
         checksums: dict[str, str] = {}
         for address, block_remarks in remarks.items():
-            place = self.find_drawn_block(self.root.descend(address)).place
+            place = self.find_drawn_block(self.root.descend(address)).id
             checksums[place] = f"{zlib.crc32(ascii([checksums.get(place), block_remarks]).encode()):x}"
         return checksums
 
@@ -208,5 +208,5 @@ class VersionSheet(DiscussedSheet):
 
 def _is_wished(item: Node, wishes: list[str]) -> bool:
     """A wish is a place, a pointer or an address."""
-    starts = (f"{item.place}.", f"{item.pointer}.", f"{item.address}.")
+    starts = (f"{item.id}.", f"{item.pointer}.", f"{item.address}.")
     return any(f"{wish}.".startswith(starts) for wish in wishes)

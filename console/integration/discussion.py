@@ -124,7 +124,7 @@ def locate_subject(revision: Revision, sheet: Sheet, comment: Thread | PendingCo
     pointer = revision.find_pointer(comment.place, comment.path)
     if pointer is not None:
         return pointer, name_subject(sheet, pointer)
-    return sheet.root.find_nearest_place(comment.place).pointer, f"{labels.format_path(comment.path)} (deleted)"
+    return sheet.root.find_nearest_by_id(comment.place).pointer, f"{labels.format_path(comment.path)} (deleted)"
 
 
 def _has_changed(sheet: Sheet, thread: Thread, pointer: str) -> bool:
@@ -145,8 +145,8 @@ def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment)
     """Show a suggested value as the change that it would make."""
     if not comment.proposes:
         return SafeString()
-    node = sheet.root.find_nearest(path)
-    if node.pointer != path or not node.is_value:
+    node = ComparedNode.from_records(sheet.record, sheet.record).find(path)
+    if node is None or not node.is_value:
         return marking.mark_texts("", as_text(comment.proposal))
     try:
         suggested: Any = addresses.parse_at(node.address, comment.proposal)
@@ -154,9 +154,8 @@ def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment)
         return marking.mark_texts("", as_text(comment.proposal))
     if suggested == node.stored:
         return escape(format_value(node, sheet.names) or "no value")
-    change = ComparedNode(node.spec, suggested, node.parent)
-    change.earlier = node.stored
-    return marking.mark_change(change, sheet)
+    node.stored = suggested
+    return marking.mark_change(node, sheet)
 
 
 def describe_error(error: DomainError, subject: str = "comment") -> str:

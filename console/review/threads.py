@@ -66,7 +66,7 @@ def _load_sheet(request: PageRequest, slug: str) -> VersionSheet:
 
 def _find_pointer(sheet: VersionSheet, subject_path: str) -> str:
     """Pages name a subject by its place, and links by its pointer. What is gone stays as it is, and is refused."""
-    node = sheet.root.find_place(subject_path)
+    node = sheet.root.find_by_id(subject_path)
     return node.pointer if node else subject_path
 
 
@@ -87,10 +87,10 @@ def ask(request: PageRequest, slug: str) -> HttpResponse:
 
 def _build_form_context(sheet: VersionSheet, path: str) -> dict[str, Any]:
     node = sheet.root.find_nearest(path)
-    subjects = {node.place: discussion.name_subject(sheet, node.pointer)}
+    subjects = {node.id: discussion.name_subject(sheet, node.pointer)}
     if node.parent:
         values = [child for child in node.find_block().walk_block() if child.is_value]
-        subjects |= {child.place: child.label_in_block for child in values}
+        subjects |= {child.id: child.label_in_block for child in values}
     current = ""
     if node.is_value:
         is_chosen = node.spec.kind in ("choice", "yesno")

@@ -135,7 +135,7 @@ def has_unsent_envelope(event: Event) -> bool:
 
 @register.filter(name="place_in")
 def find_place(pointer: str, revision: Revision) -> str:
-    return Node.from_record(revision.record, revision.identities).find_nearest(pointer).place
+    return Node.from_record(revision.record, revision.identities).find_nearest(pointer).id
 
 
 @register.filter(name="pair_label")

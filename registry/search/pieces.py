@@ -26,6 +26,7 @@ from registry.design.record.testing import Scenario
 from registry.design.record.topics import Topic
 from registry.design.untrusted import parse_untrusted
 from registry.design.untrusted.json_comments import blank_comments
+from registry.design.writing.places import Place
 from registry.search import words
 
 MAX_LINE_LENGTH = 20_000
@@ -53,30 +54,9 @@ KINDS: dict[type[Part], str] = {
 """Parts that are separate search results. Other parts belong to the part or section that contains them."""
 INTEGRATION_SECTIONS = ("overview", "parties")
 """Sections that describe the integration as a whole."""
-ANCHORS = {
-    "contracts": "contract-{}",
-    "operations": "operation-{}",
-    "frames": "frame-{}",
-    "errors": "error-{}",
-    "events": "event-{}",
-    "topics": "topic-{}",
-    "scenarios": "scenario-{}",
-    "metrics": "metric-{}",
-    "alert_routes": "alert-route-{}",
-    "notes": "note-{}",
-    "parties": "party-{}",
-    "ordering": "ordering-{}",
-    "steps": "saga-step-{}",
-}
-"""Anchors of list items in the document, by position. The templates in templates/console/document use the same IDs."""
 FIELD_ANCHORS = {
     "sla": "overview",
     "answers": "overview",
-    "consistency": "consistency-model",
-    "pact": "pact",
-    "environments": "test-environments",
-    "tracing": "tracing",
-    "authentication": "{}-authentication",
     "proto": "{}-proto",
     "graphql": "{}-graphql",
     "exchange": "{}-exchange",
@@ -90,7 +70,7 @@ FIELD_ANCHORS = {
     "location": "{}-files",
     "schedule": "{}-files",
 }
-"""Anchors of other parts and fields that differ from that of the part around them, which {} stands for."""
+"""Where a result leads instead of to its place's own anchor. {} stands for the anchor of the part around it."""
 _MARKUP = re.compile(r"[#*|`\\]+|-{3,}")
 _SCHEMA_TEXTS = ("title", "description")
 
@@ -162,13 +142,14 @@ def iter_pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
     """Yield the integration itself, then the pieces of its record in the order of the document."""
     root = Piece("integration", "", name)
     children: list[Piece] = []
-    for pointer, section, value in pointers.iter_fields(record):
-        anchor = FIELD_ANCHORS.get(section, section)
+    for place in Place.from_record(record):
+        section = place.spec.name
+        anchor = FIELD_ANCHORS.get(section) or place.anchor or section
         parent = (
-            root if section in INTEGRATION_SECTIONS else Piece("section", pointer, labels.format_field(section), anchor)
+            root if section in INTEGRATION_SECTIONS else Piece("section", section, labels.format_field(section), anchor)
         )
         children += [parent] if parent is not root else []
-        children += _read_field(value, section, pointer, anchor, parent)
+        children += _read_field(place, anchor, parent)
     root.lines.append(Line("Address", "", slug))
     yield root
     yield from (piece for piece in children if piece.lines or piece.pointer not in SECTIONS)
@@ -185,20 +166,17 @@ def _list_marks(record: DesignRecord) -> list[str]:
     return list(dict.fromkeys(f"@{name}={value}" for name, value in filters if value))
 
 
-def _read_field(value: Any, name: str, pointer: str, anchor: str, parent: Piece) -> list[Piece]:
-    """Add the text of a section or field to the piece `parent`, and return the separate pieces in it."""
-    if isinstance(value, Part):
-        return _read_part(value, pointer, anchor, parent)
-    if not holds_parts(value):
-        return []
+def _read_field(place: Place, anchor: str, parent: Piece) -> list[Piece]:
+    """Add the text of a part or a list of parts to the piece `parent`, and return the separate pieces in it."""
+    if place.spec.kind == "group":
+        return _read_part(place, anchor, parent)
     pieces: list[Piece] = []
-    for position, (step, part) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
-        item_pointer = pointer + step
-        item_anchor = _build_item_anchor(name, position, anchor)
-        kind = KINDS.get(type(part))
-        piece = Piece(kind, item_pointer, _build_title(part), item_anchor) if kind else parent
-        pieces += [piece] if kind else []
-        pieces += _read_part(part, item_pointer, item_anchor, piece)
+    for row in place:
+        part, piece = row.stored, parent
+        if kind := KINDS.get(type(part)):
+            piece = Piece(kind, row.pointer, _build_title(part), row.anchor or anchor)
+            pieces.append(piece)
+        pieces += _read_part(row, row.anchor or anchor, piece)
         pieces += _split_long_note(piece) if isinstance(part, Note) else []
     return pieces
 
@@ -218,14 +196,15 @@ def _split_long_note(note: Piece) -> list[Piece]:
     ]
 
 
-def _read_part(part: Part, pointer: str, anchor: str, parent: Piece) -> list[Piece]:
+def _read_part(place: Place, anchor: str, parent: Piece) -> list[Piece]:
+    part, pointer = place.stored, place.pointer
     if isinstance(part, Policy):
         return list(_iter_policy_pieces(part, pointer))
     pieces: list[Piece] = []
     for field_pointer, name, value in pointers.iter_fields(part, pointer):
         field_anchor = FIELD_ANCHORS.get(name, "{}").format(anchor)
         if holds_parts(value):
-            pieces += _read_field(value, name, field_pointer, field_anchor, parent)
+            pieces += _read_field(place[name], place[name].anchor or field_anchor, parent)
             continue
         if amount := _describe_amount(part, name):
             parent.lines.append(Line("", pointers.to_fragment(field_pointer), amount))
@@ -254,14 +233,6 @@ def _describe_amount(part: Part, name: str) -> str:
     if spec.unit or isinstance(amount, int):
         return f"{spec.label}: {amount} {spec.unit}".strip()
     return ""
-
-
-def _build_item_anchor(name: str, position: int, parent_anchor: str) -> str:
-    pattern = ANCHORS.get(name)
-    if pattern is None:
-        return parent_anchor
-    anchor = pattern.format(position)
-    return f"{parent_anchor}-{anchor}" if parent_anchor.startswith("contract-") else anchor
 
 
 def _extract_text(value: Any) -> str:

@@ -34,7 +34,7 @@ def add_item(work: Workspace) -> None:
         work.outcome.opens = True
     else:
         _insert(items, len(items.children), items.build_row())
-    work.outcome.focus = work.require_node(items.place).children[-1].place
+    work.outcome.focus = work.require_node(items.id).children[-1].id
 
 
 def _insert(items: Node, index: int, row: Node) -> None:
@@ -69,11 +69,11 @@ def copy_item(work: Workspace) -> None:
         part = part.model_copy(update={str(part.KEY): name})
     copy = items.build_row(part)
     _insert(items, index + 1, copy)
-    work.outcome.focus, work.outcome.opens = copy.place, row.is_block
+    work.outcome.focus, work.outcome.opens = copy.id, row.is_block
 
 
 def delete_item(work: Workspace) -> None:
-    if work.root.find_place(work.edit.place) is None:
+    if work.root.find_by_id(work.edit.place) is None:
         work.outcome.remarks.append("That was already deleted.")
         return
     row, items, _ = _require_item(work)
@@ -96,7 +96,7 @@ def paste_cells(work: Workspace) -> None:
     for row in rows:
         cells += row.children
     if rows:
-        work.outcome.focus = rows[0].place
+        work.outcome.focus = rows[0].id
     texts.finish_typing(work, cells)
 
 
@@ -107,7 +107,7 @@ def derive_body(work: Workspace) -> None:
         return
     body = bodies.get_body(node.stored)
     target = node[body.schema_field if work.edit.verb == "schema" else body.example_field]
-    work.outcome.focus = target.place
+    work.outcome.focus = target.id
     if target.is_stated:
         return
     try:
@@ -133,7 +133,7 @@ def add_to_catalog(work: Workspace) -> None:
 
 def _create_entry(work: Workspace, typed: TypedText) -> None:
     root = Node.from_record(work.draft.marked.record, work.draft.identities)
-    node = root.find_place(typed.place) or texts.insert_row(root, typed, work.names)
+    node = root.find_by_id(typed.place) or texts.insert_row(root, typed, work.names)
     if node is None or not node.is_value:
         return
     typed_values.read_text(node, typed.text, work.names)
@@ -145,7 +145,7 @@ def _create_entry(work: Workspace, typed: TypedText) -> None:
     else:
         if node.parent and node.pattern == "parties.*.system":
             for other in work.edit.texts:
-                if other.place == node.parent["team"].place:
+                if other.place == node.parent["team"].id:
                     typed_values.read_text(node.parent["team"], other.text, work.names)
             team = Team.objects.filter(slug=node.parent["team"].stored or "").first()
         is_external = work.edit.verb == "external"

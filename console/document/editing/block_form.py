@@ -33,7 +33,7 @@ class BlockForm:
     @classmethod
     def open(cls, revision: Revision, place: str, names: Names) -> "BlockForm | None":
         """Open the block of a place, with the focus there. A list of blocks has no form."""
-        target = Node.from_record(revision.record, revision.identities).find_nearest_place(place)
+        target = Node.from_record(revision.record, revision.identities).find_nearest_by_id(place)
         node = target.find_block()
         if node.block.prompt:
             return None
@@ -43,12 +43,12 @@ class BlockForm:
 
     def show_outcome(self, outcome: Outcome) -> None:
         """Put the unsaved texts back into their fields, as far as those still exist."""
-        *_, root = self.node.walk_up()
+        root = self.node.root
         self.remarks = outcome.remarks
         for unsaved in outcome.unsaved:
             if unsaved.reason == "gone":
                 continue
-            node = root.find_place(unsaved.place) or texts.insert_row(root, unsaved, self.names)
+            node = root.find_by_id(unsaved.place) or texts.insert_row(root, unsaved, self.names)
             if node and node.find_block() is self.node:
                 node.typed, node.problem = unsaved.text, Problem("", unsaved.message)
                 self.unsaved[node] = unsaved
@@ -59,7 +59,7 @@ class BlockForm:
         """What each control stands for and showed, by its name."""
         controls = {}
         for node in self._iter_values():
-            control = {"place": node.place, "seen": self.names.write(node)}
+            control = {"place": node.id, "seen": self.names.write(node)}
             if unsaved := self.unsaved.get(node):
                 control |= {"seen": unsaved.seen, "theirs": unsaved.theirs}
             controls[node.address] = control
@@ -68,7 +68,7 @@ class BlockForm:
             {
                 "integration": revision.integration_id,
                 "seen_edits": revision.edit_count if revision.may_change else 0,
-                "block": self.node.place,
+                "block": self.node.id,
                 "window": window,
                 "controls": controls,
             }

@@ -4,17 +4,17 @@ from typing import Annotated, Literal
 
 from pydantic import BaseModel, Field
 
-Place = Annotated[str, Field(pattern=r"^[A-Za-z0-9_.~-]*$", max_length=500)]
+PlaceId = Annotated[str, Field(pattern=r"^[A-Za-z0-9_.~-]*$", max_length=500)]
 Key = Annotated[str, Field(pattern=r"^[A-Za-z0-9-]*$", max_length=40)]
 Reason = Literal["unreadable", "new_name", "clash", "gone", "refused"]
 
 
 class TypedText(BaseModel):
-    place: Place
+    place: PlaceId
     text: str
     seen: str = ""
     """The text that the field had before."""
-    row_above: Place = ""
+    row_above: PlaceId = ""
     is_new_row: bool = False
 
 
@@ -36,7 +36,7 @@ class Edit(BaseModel):
     turn: Key = ""
     texts: list[TypedText] = []
     verb: str = ""
-    place: Place = ""
+    place: PlaceId = ""
     text: str = ""
     """What the button takes, such as pasted cells."""
     seen_edits: int = Field(default=0, ge=0, lt=2**31)

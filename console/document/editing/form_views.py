@@ -43,7 +43,7 @@ def save_block(request: PageRequest, slug: str) -> HttpResponse:
     block_place, edit = posted
     sheet, outcome = apply_edit(sheet, edit)
     is_complete = not outcome.unsaved and not outcome.refusal
-    if is_complete and (edit.verb in ("done", "explain", *WORDS) or sheet.root.find_place(block_place) is None):
+    if is_complete and (edit.verb in ("done", "explain", *WORDS) or sheet.root.find_by_id(block_place) is None):
         return _go_back(sheet, block_place, outcome)
     if is_complete and outcome.focus:
         block_place = outcome.focus
@@ -96,7 +96,7 @@ def build_command_view(verb: str) -> View:
 
 
 def _go_back(sheet: VersionSheet, place: str, outcome: Outcome) -> HttpResponse:
-    block = sheet.root.find_nearest_place(place).find_block()
+    block = sheet.root.find_nearest_by_id(place).find_block()
     if outcome.remarks:
         messages.info(sheet.request, " ".join(outcome.remarks))
     if outcome.opens:

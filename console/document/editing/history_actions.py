@@ -18,7 +18,7 @@ def redo(work: Workspace) -> None:
 
 def revive(work: Workspace) -> None:
     """Bring back the deleted item that a text was typed into."""
-    if work.root.find_place(work.edit.place):
+    if work.root.find_by_id(work.edit.place):
         return
     item_place = work.find_missing_item(work.edit.place)
     deletion = draft_history.find_last_edit(work.revision, item_place)
@@ -45,4 +45,4 @@ def _report(work: Workspace, reversal: undoing.Reversal, participle: str) -> Non
         work.outcome.remarks.append(f"{participle.capitalize()}: {subject}.")
     if reversal.lacks_secret:
         work.outcome.remarks.append("What looked like a key is left out, because the history doesn't keep keys.")
-    work.outcome.focus = work.root.find_nearest_place(reversal.changes[0]["place"]).place
+    work.outcome.focus = work.root.find_nearest_by_id(reversal.changes[0]["place"]).id

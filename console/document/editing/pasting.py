@@ -41,12 +41,12 @@ class Start:
 
 def find_start(root: Node, place: str) -> Start | None:
     """`place` is that of a cell, or that of the table to paste below its last row."""
-    items = next((node for node in root.find_nearest_place(place).walk_up() if table_layouts.is_table(node)), None)
+    items = next((node for node in root.find_nearest_by_id(place).walk_up() if table_layouts.is_table(node)), None)
     if items is None:
         return None
-    if place == items.place:
+    if place == items.id:
         return Start(items, len(items.children), 0)
-    identity, _, name = place.removeprefix(f"{items.place}.").partition(".")
+    identity, _, name = place.removeprefix(f"{items.id}.").partition(".")
     identities = [*(row.identity for row in items), NEW_ROW]
     names = [column.name for column in table_layouts.list_columns(items)]
     if identity not in identities or name not in names:

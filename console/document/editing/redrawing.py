@@ -10,7 +10,7 @@ from console.authoring import presence
 from console.document import contents, diagrams, page, rendering
 from console.document.blocks import BLOCKS
 from console.document.editing.block_form import BlockForm
-from console.document.editing.edits import Place
+from console.document.editing.edits import PlaceId
 from console.document.nodes import Node
 from console.document.version_sheet import VersionSheet
 from registry.design.writing.identities import to_pattern
@@ -30,18 +30,18 @@ class PageState(BaseModel):
 
     version: str = ""
     """See `presence.describe_state`. Without it, the whole page is drawn."""
-    remarks: dict[Place, str] = {}
+    remarks: dict[PlaceId, str] = {}
     """The checksums of the blocks' remarks, by place."""
-    form: Place = ""
+    form: PlaceId = ""
     """The block that shows all its fields."""
-    added: list[Place] = []
-    blocks: list[Place] = Field(default=[], max_length=20)
+    added: list[PlaceId] = []
+    blocks: list[PlaceId] = Field(default=[], max_length=20)
     """Blocks to draw even if they are unchanged."""
     wants_diagram: bool = False
 
 
 def redraw(sheet: VersionSheet, state: PageState) -> dict[str, Any]:
-    if state.form and sheet.is_editable and sheet.root.find_place(state.form):
+    if state.form and sheet.is_editable and sheet.root.find_by_id(state.form):
         _open_form(sheet, state)
     places = _list_changed_places(sheet, state.version)
     if places is None or any(_reaches_far(place) for place in places):
@@ -52,15 +52,15 @@ def redraw(sheet: VersionSheet, state: PageState) -> dict[str, Any]:
     blocks: dict[str, Node] = {}
     for place in sorted(places.union(state.blocks)):
         for block in _list_showing_blocks(sheet, place):
-            blocks[block.place] = block
-            blocks.update((note.place, note) for note in sheet.placed_notes.by_block.get(block, ()))
+            blocks[block.id] = block
+            blocks.update((note.id, note) for note in sheet.placed_notes.by_block.get(block, ()))
     parts = [
         render_to_string("console/document/tallies.html", {"sheet": sheet}),
         render_to_string("console/document/discussion.html", sheet.page_context | {"sheet": sheet}),
     ]
     if any(to_pattern(place) == "contracts.*.errors.*" for place in places):
         parts.append(render_to_string("console/document/contents.html", {"contents": contents.list_entries(sheet)}))
-    for contract in {sheet.root.find_nearest_place(place).contract for place in places if ".headers." in place}:
+    for contract in {sheet.root.find_nearest_by_id(place).contract for place in places if ".headers." in place}:
         parts.append(render_to_string("console/document/operations_head.html", {"contract": contract}))
     if state.wants_diagram:
         parts.append(diagrams.render_topology(sheet))
@@ -75,7 +75,7 @@ def _open_form(sheet: VersionSheet, state: PageState) -> None:
     sheet.form = BlockForm.open(sheet.version.revision, state.form, sheet.names)
     if sheet.form:
         sheet.form.focus = None
-        sheet.form.added = {node for node in sheet.form.node.walk_block() if node.place in state.added}
+        sheet.form.added = {node for node in sheet.form.node.walk_block() if node.id in state.added}
 
 
 def _list_changed_places(sheet: VersionSheet, page_version: str) -> set[str] | None:
@@ -102,7 +102,7 @@ def _reaches_far(place: str) -> bool:
 
 def _list_showing_blocks(sheet: VersionSheet, place: str) -> list[Node]:
     """The picture of the retries, and the settings that differ from the contract's, show more of a policy."""
-    block = sheet.find_drawn_block(sheet.root.find_nearest_place(place))
+    block = sheet.find_drawn_block(sheet.root.find_nearest_by_id(place))
     if block.parent and block.pattern == "contracts.*.operations.*" and ".headers." in place:
         # Each names the headers that the others lack.
         return block.parent.children
@@ -110,6 +110,6 @@ def _list_showing_blocks(sheet: VersionSheet, place: str) -> list[Node]:
         return [block]
     policy = block.contract["policy"]
     blocks = [block, policy["retry"], *policy["operations"], *policy["environments"]]
-    if sheet.form and sheet.form.node.place == policy["timeouts"].place:
+    if sheet.form and sheet.form.node.id == policy["timeouts"].id:
         blocks.append(policy["timeouts"])
     return blocks

@@ -54,7 +54,7 @@ def suggest_names(request: PageRequest, slug: str) -> HttpResponse:
     """Return the names of a `?kind=` that a field suggests. Operations are those of the contract around `?place=`."""
     sheet = page.load_newest(request, slug)
     permissions.require_writer(sheet.user, sheet.integration)
-    kind, node = request.GET.get("kind", "topics"), sheet.root.find_nearest_place(request.GET.get("place", ""))
+    kind, node = request.GET.get("kind", "topics"), sheet.root.find_nearest_by_id(request.GET.get("place", ""))
     if kind not in ("systems", "teams", "environments", "topics", "brokers", "operations"):
         raise Http404(kind)
     return JsonResponse({"names": list(sheet.names.list_options(kind, node))})

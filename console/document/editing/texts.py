@@ -17,7 +17,7 @@ from registry.services.authoring import draft_history
 def write_texts(work: Workspace) -> None:
     nodes = []
     for typed in work.edit.texts:
-        node = work.root.find_place(typed.place)
+        node = work.root.find_by_id(typed.place)
         if node is None and _may_add_row(work, typed):
             node = insert_row(work.root, typed, work.names)
         if node is None or not node.is_typed:
@@ -49,8 +49,8 @@ def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:
     """Give a table the row that a text was typed into, and return the text's cell."""
     row_place = typed.place.rpartition(".")[0]
     list_place, _, identity = row_place.rpartition(".")
-    items = root.find_place(list_place)
-    if items is None or not table_layouts.is_table(items) or root.find_place(row_place):
+    items = root.find_by_id(list_place)
+    if items is None or not table_layouts.is_table(items) or root.find_by_id(row_place):
         return None
     if identity == NEW_ROW or not IDENTITY.fullmatch(identity):
         return None
@@ -58,10 +58,10 @@ def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:
     if items.pattern == "overview.custom_fields":
         rows += [row for row in names.list_missing_custom_rows(items) if row.identity == identity]
     else:
-        index = next((index + 1 for index, row in enumerate(rows) if row.place == typed.row_above), len(rows))
+        index = next((index + 1 for index, row in enumerate(rows) if row.id == typed.row_above), len(rows))
         rows.insert(index, items.build_row(identity=identity))
     items.set_rows(rows)
-    return root.find_place(typed.place)
+    return root.find_by_id(typed.place)
 
 
 def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:
@@ -69,8 +69,8 @@ def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | 
     if saved_text in (typed.seen, typed.text):
         return None
     # An answer is stored in a row of its own.
-    answer_places = [row.place for row in work.root["answers"] if row.stored is node.answer]
-    last_edit = draft_history.find_last_edit(work.revision, next(iter(answer_places), node.place))
+    answer_places = [row.id for row in work.root["answers"] if row.stored is node.answer]
+    last_edit = draft_history.find_last_edit(work.revision, next(iter(answer_places), node.id))
     if work.is_from_this_window(last_edit):
         return None
     clash = hand_back(typed, "clash", f"{work.name_author(last_edit)} changed this too. Choose which value to keep.")
@@ -87,7 +87,7 @@ def finish_typing(work: Workspace, nodes: Iterable[Node]) -> None:
         if node.problem:
             work.outcome.unsaved.append(_describe_unreadable(work, node))
         else:
-            work.outcome.saved[node.place] = work.names.write(node)
+            work.outcome.saved[node.id] = work.names.write(node)
     for row in dict.fromkeys(node.parent for node in nodes):
         if row and row.parent and table_layouts.is_table(row.parent) and row.is_blank_row:
             row.parent.set_rows([other for other in row.parent if other is not row])
@@ -97,7 +97,7 @@ def finish_typing(work: Workspace, nodes: Iterable[Node]) -> None:
 def _describe_unreadable(work: Workspace, node: Node) -> UnsavedText:
     assert node.problem is not None
     unsaved = UnsavedText(
-        place=node.place,
+        place=node.id,
         text=node.typed or "",
         seen=work.names.write(node),
         label=node.label_in_block,
@@ -108,7 +108,7 @@ def _describe_unreadable(work: Workspace, node: Node) -> UnsavedText:
     if row and row.parent and row.index is not None:
         unsaved.is_new_row = row.is_blank_row
         if row.index > 0:
-            unsaved.row_above = row.parent.children[row.index - 1].place
+            unsaved.row_above = row.parent.children[row.index - 1].id
     if node.new_name:
         if node.spec.suggestions == "systems" or permissions.may_manage_catalog(work.by):
             unsaved.reason = "new_name"

@@ -47,13 +47,13 @@ class Workspace:
 
     def _write_answers(self, nodes: list[Node], record: DesignRecord, lists: dict[str, list[str]]) -> None:
         """The same edit may have named the row, so an answer gets the pointer that its place has now."""
-        items, identities = self.root["answers"], self.draft.identities.replace(lists)
+        items = self.root["answers"]
+        new_root = Node.from_record(record, self.draft.identities.replace(lists))
         old_pointers = {node.pointer for node in nodes}
         rows = [row for row in items if row.stored.about not in old_pointers]
         for node in nodes:
-            if node.answer:
-                about = identities.find_pointer(record, node.place)
-                rows.append(items.build_row(node.answer.model_copy(update={"about": about})))
+            if node.answer and (new_node := new_root.find_by_id(node.id)):
+                rows.append(items.build_row(node.answer.model_copy(update={"about": new_node.pointer})))
         items.set_rows(rows)
 
     def _collect(self, node: Node, lists: dict[str, list[str]]) -> Any:
@@ -62,24 +62,24 @@ class Workspace:
         if node.spec.kind == "group":
             return node.stored.model_copy(update={child.spec.name: self._collect(child, lists) for child in node})
         identities = [row.identity for row in node]
-        if identities != node.identities.get(node.place, len(node.stored)):
-            lists[node.place] = identities
+        if identities != node.identities.get(node.id, len(node.stored)):
+            lists[node.id] = identities
         return tuple(self._collect(row, lists) for row in node)
 
     def require_node(self, place: str) -> Node:
-        node = self.root.find_place(place)
+        node = self.root.find_by_id(place)
         if node is None:
             raise Conflict(self.describe_deletion(place), "")
         return node
 
     def find_missing_item(self, place: str) -> str:
         """Return the place of the outermost item around a place that the draft no longer has."""
-        list_place = self.root.find_nearest_place(place).place
+        list_place = self.root.find_nearest_by_id(place).id
         identity = place.removeprefix(f"{list_place}.").partition(".")[0]
         return f"{list_place}.{identity}"
 
     def describe_deletion(self, place: str) -> str:
-        items = self.root.find_nearest_place(place)
+        items = self.root.find_nearest_by_id(place)
         if items.spec.kind != "items":
             return "The record has no such part."
         deletion = draft_history.find_last_edit(self.revision, self.find_missing_item(place))
@@ -92,7 +92,7 @@ class Workspace:
             if self.is_from_this_window(later_edit):
                 continue
             for change in later_edit.changes:
-                if change["place"] != node.place and is_within(change["place"], node.place):
+                if change["place"] != node.id and is_within(change["place"], node.id):
                     raise Conflict(f"{self.name_author(later_edit)} changed {node.label} meanwhile.", "Read it first.")
 
     def is_from_this_window(self, entry: DraftEdit | None) -> bool:

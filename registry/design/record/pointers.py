@@ -120,5 +120,5 @@ def to_location(part: Part, pointer: str) -> tuple[int | str, ...]:
 
 
 def to_fragment(pointer: str) -> str:
-    """Return the ID of a value in the document, which links to it use."""
+    """Return the anchor of a value in the document, which links to it use."""
     return quote(pointer, safe="[]")

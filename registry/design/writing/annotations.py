@@ -4,15 +4,18 @@ from ..record import addresses, documents, labels
 from ..record.answers import Answer
 from .defaults import MarkedRecord
 from .drafts import Draft
+from .places import Place
 
 
 def follow_places(before: Draft, after: Draft) -> Draft:
     """An answer ends when its place gets a value or is deleted. The paragraph of a deleted block becomes a note."""
     earlier, record = before.marked.record, after.marked.record
+    old_root, root = Place.from_record(earlier, before.identities), Place.from_record(record, after.identities)
     new_pointers: dict[str | None, str | None] = {}
     for about in [note.about for note in earlier.notes] + [answer.about for answer in earlier.answers]:
-        if about and (place := before.identities.find_place(earlier, about)):
-            new_pointers[about] = after.identities.find_pointer(record, place)
+        if about and (old_place := old_root.find(about)):
+            place = root.find_by_id(old_place.id)
+            new_pointers[about] = place.pointer if place else None
     if not new_pointers:
         return after
     for index, note in enumerate(record.notes):

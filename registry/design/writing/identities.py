@@ -1,17 +1,12 @@
-"""Lasting identities for the items of a record's lists. They are kept beside the record, so they change no hash.
-
-A *place* names a value by these identities, as in `contracts.~0.errors.~5be1c9d2.code`. Unlike an address or a pointer,
-it stays the same when an item is moved or renamed.
-"""
+"""Lasting identities for the items of a record's lists. They are kept beside the record, so they change no hash."""
 
 import re
 import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from ..diff.matching import match
-from ..record import DesignRecord, addresses, pointers
+from ..record import DesignRecord, addresses
 from ..record.base import Part, holds_parts
 
 MARK = "~"
@@ -80,34 +75,3 @@ class Identities:
 
         visit(before, after, "")
         return self.replace(lists)
-
-    def find_pointer(self, record: DesignRecord, place: str) -> str | None:
-        """Return today's pointer of a place, or None if its item is gone."""
-        content: Any = record
-        pointer = outer_place = ""
-        for step in place.split("."):
-            if isinstance(content, Part) and step in vars(content):
-                pointer = pointers.join(pointer, step)
-                content = getattr(content, step)
-            elif isinstance(content, tuple) and step in self.get(outer_place, len(content)):
-                index = self.get(outer_place, len(content)).index(step)
-                pointer += pointers.list_item_steps(content)[index]
-                content = content[index]
-            else:
-                return None
-            outer_place = addresses.join(outer_place, step)
-        return pointer
-
-    def find_place(self, record: DesignRecord, pointer: str) -> str:
-        """Return the place of a pointer, or "" if the record has nothing there."""
-        try:
-            steps = pointers.to_location(record, pointer)
-        except (KeyError, ValueError):
-            return ""
-        place = ""
-        for step in steps:
-            if isinstance(step, int):
-                place = f"{place}.{self.get(place, step + 1)[step]}"
-            else:
-                place = addresses.join(place, step)
-        return place

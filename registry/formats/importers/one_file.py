@@ -86,12 +86,12 @@ def _drop_wrong_examples(imported: ImportResult) -> ImportResult:
     The importers check examples within a small limit. This goes as far as the rules do, in their order.
     """
     record = documents.parse_stored(imported.document)
-    places = [scope for scope in iter_scopes(record, None) if isinstance(scope.part, WITH_JSON)]
-    if not any(get_body(scope.part).example for scope in places):
+    scopes = [scope for scope in iter_scopes(record, None) if isinstance(scope.part, WITH_JSON)]
+    if not any(get_body(scope.part).example for scope in scopes):
         return imported
     notes = []
     with schemas.limit_validation(steps=2 * schemas.MAX_TOTAL_STEPS):
-        for scope in places:
+        for scope in scopes:
             body = get_body(scope.part)
             if body.schema and body.example is None:
                 schemas.reserve_nodes(body.schema)

@@ -11,6 +11,7 @@ from registry.design.record.upgrades import FORMAT, upgrade
 from registry.design.writing.defaults import MarkedRecord
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities
+from registry.design.writing.places import Place
 
 from ..accounts.people import Person
 from ..checks import SHA256, set_exactly_when
@@ -127,11 +128,17 @@ class Revision(models.Model):
     def draft(self) -> Draft:
         return Draft(MarkedRecord(self.record, frozenset(self.defaults)), self.identities)
 
-    def find_pointer(self, place: str, first_pointer: str) -> str | None:
+    def find_pointer(self, place_id: str, first_pointer: str) -> str | None:
         """Return where the subject of a comment is now, or None if it was deleted."""
-        if not place or self.has_lost_identities:
+        if not place_id or self.has_lost_identities:
             return first_pointer
-        return self.identities.find_pointer(self.record, place)
+        place = Place.from_record(self.record, self.identities).find_by_id(place_id)
+        return place.pointer if place else None
+
+    def find_place_id(self, pointer: str) -> str:
+        """Return "" if the record has nothing there."""
+        place = Place.from_record(self.record, self.identities).find(pointer)
+        return place.id if place else ""
 
 
 class Contribution(models.Model):

@@ -46,7 +46,7 @@ def _place_comments(draft: Revision) -> None:
     ]
     for comment in comments:
         if draft.has_lost_identities or not comment.place:
-            comment.place = draft.identities.find_place(draft.record, comment.path)
+            comment.place = draft.find_place_id(comment.path)
             comment.save(update_fields=("place",))
 
 

@@ -38,7 +38,7 @@ def add(
         person=by,
         thread=thread,
         path=threads.mask_path(path),
-        place=locked_revision.identities.find_place(locked_revision.record, path),
+        place=locked_revision.find_place_id(path),
         text=text,
         proposes=proposes,
         proposal=threads.mask_proposal(proposal),

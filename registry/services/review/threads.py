@@ -49,7 +49,7 @@ def open_thread(
         revision=locked_revision,
         review=review,
         path=mask_path(path),
-        place=locked_revision.identities.find_place(locked_revision.record, path),
+        place=locked_revision.find_place_id(path),
         value_hash=documents.hash_plain(documents.dump(pointers.resolve(locked_revision.record, path))),
         opened_by=by,
         opened_at=now,

@@ -61,23 +61,21 @@ class Window:
 
     def type(self, address, text, **edit):
         node = self.root.descend(address)
-        return self.send(
-            texts=[{"place": node.place, "text": text, "seen": Names(self.root.stored).write(node)}], **edit
-        )
+        return self.send(texts=[{"place": node.id, "text": text, "seen": Names(self.root.stored).write(node)}], **edit)
 
     def press(self, verb, address="", **edit):
-        return self.send(verb=verb, place=address and self.root.descend(address).place, **edit)
+        return self.send(verb=verb, place=address and self.root.descend(address).id, **edit)
 
 
 def run_command(client, verb, pointer="", text="", slug=SLUG):
     window = Window(client, slug)
     outcome = window.send(
-        verb=verb, place=(window.root.find_place(pointer) or window.root.find_nearest(pointer)).place, text=text
+        verb=verb, place=(window.root.find_by_id(pointer) or window.root.find_nearest(pointer)).id, text=text
     )
     return {
         "state": "refused" if outcome["refusal"] else "saved",
         "message": outcome["refusal"] or " ".join(outcome["remarks"]),
-        "opens": load_root(slug).find_nearest_place(outcome["focus"]).pointer,
+        "opens": load_root(slug).find_nearest_by_id(outcome["focus"]).pointer,
     }
 
 
@@ -88,7 +86,7 @@ class OpenBlock(Window):
 
     def __init__(self, person, pointer, slug=SLUG):
         super().__init__(browse(person), slug)
-        self.place = self.root.find_nearest(pointer).place
+        self.place = self.root.find_nearest(pointer).id
         self.save()
 
     def save(self, texts=(), act="", pasted=""):
@@ -99,7 +97,7 @@ class OpenBlock(Window):
             typed_texts.append({"place": place, "text": text, "seen": slot["data-text"], "is_new_row": True})
         verb, _, target = act.partition(":")
         if target and "~" not in target:
-            target = self.root.descend(target).place
+            target = self.root.descend(target).id
         edit = {"texts": typed_texts, "verb": verb, "place": target, "text": pasted}
         response = self.post([edit], form=self.place, blocks=[self.place])
         self.status, reply = response.status_code, response.json()
