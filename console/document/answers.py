@@ -43,13 +43,6 @@ def takes_words(node: Node) -> bool:
     return is_limited and ".policy.retry." not in node.pattern and takes_answer(node)
 
 
-def is_removable(block: Node) -> bool:
-    """Whether the whole block can be answered. An item of a list is deleted instead."""
-    if block.index is not None or block.block.prompt or block.block.asked_for == "never":
-        return False
-    return not block.pattern.startswith(("overview", "parties", "contracts.*.definition"))
-
-
 def list_choices(node: Node) -> list[tuple[str, str]]:
     """Return the answers that a list of choices offers below its own."""
     if node.spec.kind not in ("choice", "yesno") or not takes_answer(node):

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from console.document import answers, note_places, table_layouts
+from console.document import table_layouts
 from console.document.compared_nodes import has_changes
 from console.document.editing.block_form import BlockForm
 from console.document.fallbacks import describe_fallbacks
@@ -15,7 +15,6 @@ from registry.design.record.contracts import CALL_PROTOCOLS
 
 MAX_OPEN_ITEMS = 10
 """A longer list of operations, frames or events has one line for each."""
-_FOLDED_LISTS = ("contracts.*.operations", "contracts.*.definition.frames", "events")
 
 
 @dataclass
@@ -83,14 +82,6 @@ class Drawing:
     def is_row(self) -> bool:
         return self.node.block.is_row or bool(self.node.answer and not self.form)
 
-    @property
-    def is_removable(self) -> bool:
-        return answers.is_removable(self.node)
-
-    @property
-    def takes_paragraph(self) -> bool:
-        return note_places.takes_paragraph(self.node)
-
     @cached_property
     def fallbacks(self) -> str:
         return describe_fallbacks(self.node)
@@ -134,7 +125,7 @@ class Drawing:
         if self.node in self.sheet.folded_contracts:
             return True
         items = self.node.parent
-        if self.form or not items or items.pattern not in _FOLDED_LISTS or len(items.children) <= MAX_OPEN_ITEMS:
+        if self.form or not items or not self.node.block.folds_in_long_list or len(items.children) <= MAX_OPEN_ITEMS:
             return False
         if self.node.change or self.node.moved_from:
             return False

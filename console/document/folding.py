@@ -1,4 +1,4 @@
-"""Folds what a reviewer needn't read: unchanged blocks, and in a first version the template's standard rows."""
+"""Folds what a reviewer needn't read: unchanged blocks and chapters."""
 
 import re
 
@@ -10,8 +10,6 @@ from console.document.compared_nodes import has_changes
 from console.document.nodes import Node
 from console.document.note_places import find_chapter
 from console.document.sheet import Sheet
-from registry.design import skeletons
-from registry.design.record import documents
 
 MAX_NAMED = 5
 _FOLDED = re.compile(r"<folded>([^<]*)</folded>\s*")
@@ -40,7 +38,7 @@ def _is_unfolded(sheet: Sheet, chapter: Chapter) -> bool:
 
 def draw_placeholder(block: Node) -> SafeString:
     """`join_placeholders` turns each run of these into one line. A contract keeps its heading."""
-    if block.pattern == "contracts.*":
+    if block is block.contract:
         heading = '<h3 class="contract-title" id="contract-{0}"><span class="section-number">3.{0}</span>{1}</h3>'
         return format_html(heading, block.numbers[0], block.short_title)
     if block.block.prompt or not block.is_stated:
@@ -66,13 +64,3 @@ def draw_line(sheet: Sheet, chapter: Chapter, titles: str) -> SafeString:
         return SafeString()
     line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'
     return format_html(line, sheet.own_url, chapter.name, titles)
-
-
-def has_only_standard_rows(block: Node) -> bool:
-    if block.pattern == "contracts.*.errors" and block.contract:
-        standard_rows = skeletons.add_usual_policy({"protocol": block.contract.stored.protocol}).get("errors")
-        return bool(documents.dump(block.stored) == standard_rows)
-    if block.pattern in ("testing.environments", "testing.scenarios"):
-        standard_rows = skeletons.list_standard_tests(block.spec.name)
-        return bool(block.stored) and all(row in standard_rows for row in documents.dump(block.stored))
-    return False

@@ -56,7 +56,7 @@ def render_margin(drawing: Drawing) -> SafeString:
 
 
 def _lacks_results(sheet: Sheet, block: Node) -> bool:
-    if block.pattern not in ("testing.scenarios", "testing.pact") or not documents.dump(block.stored):
+    if not block.block.has_test_results or not documents.dump(block.stored):
         return False
     return sheet.scenario_results == {}
 
@@ -64,10 +64,8 @@ def _lacks_results(sheet: Sheet, block: Node) -> bool:
 def _list_findings(drawing: Drawing) -> list[tuple[Node, Finding]]:
     by_block, address = drawing.sheet.findings_by_block, drawing.node.address
     findings = by_block.get(address, [])
-    if drawing.form and drawing.node.pattern == "contracts.*.policy.retry":
-        # The total timeout offers to follow while the retries are typed.
-        of_timeouts = by_block.get(address.removesuffix("retry") + "timeouts", [])
-        return findings + [(node, finding) for node, finding in of_timeouts if finding.repair]
+    if drawing.form and (follower := drawing.node.block.find_follower(drawing.node)):
+        return findings + [(node, finding) for node, finding in by_block.get(follower.address, []) if finding.repair]
     return findings
 
 

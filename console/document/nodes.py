@@ -100,19 +100,16 @@ class Node(Place):
     @property
     def short_title(self) -> str:
         """What people call an item of a list."""
-        if self.pattern == "contracts.*.operations.*" and self.stored.path:
-            return f"{self.stored.method or ''} {self.stored.path}".strip()
-        return self.stored.item_key or f"No. {self.numbers[-1]}"
+        return self.block.name_item(self)
 
     @property
     def block_title(self) -> str:
-        if self.index is None:
-            return self.block.title
-        if self.pattern == "contracts.*.operations.*":
-            return self.short_title
-        if self.pattern == "notes.*" and self.stored.about and not self.stored.title:
-            return f"Paragraph on {self.name_pointer(self.stored.about)}"
-        return f"{self.block.title} {self.short_title}"
+        return self.block.write_title(self)
+
+    @property
+    def is_removable(self) -> bool:
+        """Whether an answer can replace this block. An item of a list is deleted instead."""
+        return self.index is None and not self.block.is_essential and self.block.asked_for != "never"
 
     def name_pointer(self, pointer: str) -> str:
         """Name another place of the same record in the document's words."""

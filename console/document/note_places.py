@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from console.document.chapters import CHAPTER_OF_SECTION, CHAPTERS, Chapter
 from console.document.nodes import Node
 from registry.design.record import DesignRecord
+from registry.design.record.notes import Note
 
 
 @dataclass(slots=True)
@@ -31,15 +32,11 @@ def place_notes(root: Node, *, is_compared: bool) -> PlacedNotes:
     return placed
 
 
-def takes_paragraph(block: Node) -> bool:
-    return not block.block.prompt and block.pattern not in ("notes.*", "answers")
-
-
 def find_explained_block(note: Node) -> Node | None:
-    if note.stored.about is None:
+    if not isinstance(note.stored, Note) or note.stored.about is None:
         return None
     block = note.root.find(note.stored.about)
-    if block and block.is_block and takes_paragraph(block):
+    if block and block.is_block and block.block.takes_paragraph:
         return block
     return None
 

@@ -1,5 +1,6 @@
 """Renders a block: its layout, the values that the layout left out, and its margin."""
 
+from functools import partial
 from typing import Any, get_args
 
 from django.template.loader import render_to_string
@@ -13,8 +14,6 @@ from console.document.margins import render_margin, render_threads
 from console.document.nodes import Node
 from console.document.note_places import find_explained_block
 from console.document.sheet import Sheet
-from registry.design.quantities.plurals import format_count
-from registry.design.record import labels
 from registry.design.record.contracts import Protocol
 
 
@@ -40,17 +39,17 @@ def render_block(sheet: Sheet, node: Node) -> SafeString:
     if not body and not margin and not threads:
         return SafeString()
     is_first_version = sheet.is_for_review and sheet.before is None
-    if is_first_version and not threads and folding.has_only_standard_rows(node):
+    if is_first_version and not threads and node.block.has_only_standard_rows(node):
         fold = '<details class="standard-rows"><summary>{}: the template\'s standard rows</summary>{}</details>'
         body = format_html(fold, drawing.title, body)
     classes = "doc-block"
     if drawing.is_unused or node.block.prompt:
         classes += " is-unused no-print"
-    if node.pattern == "notes.*" and (explained_block := find_explained_block(node)):
+    if explained_block := find_explained_block(node):
         classes += " is-paragraph"
         if explained_block.block.is_row:
             classes += " is-indented"
-    if sheet.is_editable and drawing.takes_paragraph:
+    if sheet.is_editable and node.block.takes_paragraph:
         body += SafeString('<div class="paragraph-forms" data-stays></div>')
     if form:
         classes += " is-open"
@@ -97,8 +96,8 @@ def render_body(drawing: Drawing) -> SafeString:
         return _render_line(drawing)
     if node.answer and not drawing.form and not node.is_stated:
         return render_to_string("console/document/block.html", context)
-    if node.pattern == "contracts.*.operations.*":
-        context["line"] = render_to_string("console/document/blocks/operation_line.html", context)
+    if node.block.line_template:
+        context["line"] = render_to_string(f"console/document/blocks/{node.block.line_template}.html", context)
     context["layout"] = render_to_string(f"console/document/blocks/{node.block.template}.html", context)
     stated, offered = drawing.list_unplaced()
     context["stated"] = [(child, place(drawing, child)) for child in stated]
@@ -123,28 +122,16 @@ def _render_line(drawing: Drawing) -> SafeString:
         drawing.sheet.own_url,
         drawing.node.fragment,
         drawing.title,
-        _summarize(drawing.node),
+        drawing.node.block.summarize(drawing.node),
     )
-
-
-def _summarize(item: Node) -> str:
-    if item.pattern == "contracts.*":
-        protocol = labels.format_choice(item.stored.protocol or "")
-        if item.stored.operations:
-            return f"{protocol}, {format_count(len(item.stored.operations), 'operation')}"
-        return protocol
-    summary = getattr(item.stored, "summary", None) or ""
-    if item.pattern == "contracts.*.operations.*" and item.stored.deprecation.is_stated:
-        return f"Deprecated. {summary}"
-    return summary
 
 
 def _render_add_line(drawing: Drawing, context: dict[str, Any]) -> SafeString:
     sheet, node = drawing.sheet, drawing.node
-    if not sheet.is_editable or not drawing.fits_protocol or node.pattern == "notes":
+    if not sheet.is_editable or not drawing.fits_protocol or not node.block.template:
         return SafeString()
-    if ".policy." in node.pattern:
-        context["options"] = sheet.names.list_options(node.spec.name, node)
+    context["layout"] = f"console/document/blocks/{node.block.template}.html"
+    context["options"] = partial(sheet.names.list_options, node.spec.name, node)
     if sheet.refused_line.get("place") == node.id:
         context["refused"] = sheet.refused_line
     return render_to_string("console/document/add_line.html", context | {"protocols": get_args(Protocol)})

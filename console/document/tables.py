@@ -24,7 +24,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     drawing.tables.append(items)
     rows = list(items)
     is_edited = drawing.form is not None or drawing.sheet.is_editable
-    if is_edited and len(rows) < MAX_LIST_LENGTH and items.pattern != "attachments":
+    if is_edited and len(rows) < MAX_LIST_LENGTH and not drawing.node.block.takes_files:
         rows.append(items.build_row(identity=NEW_ROW))
     # In a form, the columns that nobody uses appear while *Add* is open.
     classes_by_column = {}
@@ -35,7 +35,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
         elif drawing.form:
             classes_by_column[column] = f"is-{column.name} is-offered"
     headings = [(classes, column.label) for column, classes in classes_by_column.items()]
-    if _has_results(drawing, items):
+    if _has_results(drawing):
         headings.append(("", "Last result"))
     if is_edited:
         headings.append(("row-buttons", SafeString('<span class="visually-hidden">Actions</span>')))
@@ -45,7 +45,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     return format_html(
         '<div class="table-wrap {}" tabindex="0" role="group" aria-label="{}" data-address="{}" data-list="{}">'
         '<table class="table is-cards"><thead><tr>{}</tr></thead><tbody>{}</tbody></table></div>',
-        "is-stacked" if len(classes_by_column) > MAX_COLUMNS or items.pattern == "topics" else "is-plain",
+        "is-stacked" if len(classes_by_column) > MAX_COLUMNS or drawing.node.block.is_stacked else "is-plain",
         items.label,
         items.address,
         items.id,
@@ -61,8 +61,8 @@ def _ask_party(drawing: Drawing, party: Node, name: str, question: str) -> str:
     return {"team": "", "company": "which company?"}.get(name, question)
 
 
-def _has_results(drawing: Drawing, items: Node) -> bool:
-    return not drawing.form and items.pattern == "testing.scenarios" and bool(drawing.sheet.scenario_results)
+def _has_results(drawing: Drawing) -> bool:
+    return not drawing.form and drawing.node.block.has_test_results and bool(drawing.sheet.scenario_results)
 
 
 def _draw_row(
@@ -79,7 +79,7 @@ def _draw_row(
         if items.pattern == "parties" and not is_new:
             question = _ask_party(drawing, row, column.name, question)
         cells.append((classes, column.label, draw_value(drawing, row[column.name], question)))
-    if _has_results(drawing, items):
+    if _has_results(drawing):
         context = {"title": row.stored.title, "result": (drawing.sheet.scenario_results or {}).get(row.stored.title)}
         cells.append(
             ("", "Last result", "" if is_new else render_to_string("components/scenario_result.html", context))

@@ -18,18 +18,6 @@ from console.templatetags.notes import note_html
 
 _LONG_WORD = re.compile(r"[^\s-]{21}")
 """Only these may break anywhere. A table would otherwise squeeze short words too."""
-_PAGES = {
-    "parties.*.system": "system",
-    "parties.*.team": "team",
-    "events.*.type": "event",
-    "topics.*.name": "topic",
-}
-_WEB_PAGES = (
-    "overview.links.*.url",
-    "overview.custom_fields.*.value",
-    "testing.pact.broker_url",
-    "monitoring.tracing.dashboard_url",
-)
 _LITERAL_FIELDS = ("url", "token_endpoint", "header", "idempotency_header", "scopes", "webhook", "file_pattern")
 MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
 
@@ -95,7 +83,7 @@ def _draw_change(drawing: Drawing, node: Node) -> SafeString:
     if node.spec.language == "markdown":
         fold = '{}<details class="fold"><summary>As it reads</summary>{}</details>'
         return format_html(fold, marks, _draw_content(drawing, node))
-    if node.pattern == "attachments.*.name" and (url := _find_link(drawing, node)):
+    if drawing.node.block.takes_files and (url := _find_link(drawing, node)):
         return format_html('{} <a href="{}">Open the file</a>', marks, url)
     return marks
 
@@ -121,12 +109,13 @@ def _draw_content(drawing: Drawing, node: Node) -> SafeString:
 
 
 def _find_link(drawing: Drawing, node: Node) -> str:
-    if node.pattern in _WEB_PAGES and node.stored.startswith(("https://", "http://")) and " " not in node.stored:
+    block, name = drawing.node.block, node.spec.name
+    if name == block.web_link and node.stored.startswith(("https://", "http://")) and " " not in node.stored:
         return str(node.stored)
     try:
-        if node.pattern in _PAGES:
-            return reverse(_PAGES[node.pattern], args=[node.stored])
-        if node.pattern == "attachments.*.name" and node.parent and node.parent.stored in drawing.sheet.stored_files:
+        if name in block.pages:
+            return reverse(block.pages[name], args=[node.stored])
+        if block.takes_files and name == "name" and node.parent and node.parent.stored in drawing.sheet.stored_files:
             return reverse("attachment", args=[node.parent.stored.sha256, node.stored])
     except NoReverseMatch:
         pass

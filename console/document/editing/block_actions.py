@@ -1,6 +1,5 @@
 """What can be said about a whole block: a paragraph beside it, or an answer in place of it."""
 
-from console.document import answers
 from console.document.editing import typed_values
 from console.document.editing.workspace import Workspace
 from console.document.note_places import find_chapter
@@ -21,7 +20,7 @@ def add_paragraph(work: Workspace) -> None:
 def answer_block(work: Workspace) -> None:
     """Empty the block, and keep why. The verb is the kind of the answer."""
     block = work.require_node(work.edit.place)
-    if not block.is_block or not answers.is_removable(block):
+    if not block.is_block or not block.is_removable:
         raise Conflict("This block can't be removed.", "")
     work.require_seen(block)
     for node in [block] if block.spec.kind == "items" else block.children:

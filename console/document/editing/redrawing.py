@@ -51,7 +51,8 @@ def redraw(sheet: VersionSheet, state: PageState) -> dict[str, Any]:
             places.add(place)
     blocks: dict[str, Node] = {}
     for place in sorted(places.union(state.blocks)):
-        for block in _list_showing_blocks(sheet, place):
+        changed_block = sheet.find_drawn_block(sheet.root.find_nearest_by_id(place))
+        for block in changed_block.block.list_showing_blocks(changed_block, place):
             blocks[block.id] = block
             blocks.update((note.id, note) for note in sheet.placed_notes.by_block.get(block, ()))
     parts = [
@@ -98,18 +99,3 @@ def _list_changed_places(sheet: VersionSheet, page_version: str) -> set[str] | N
 def _reaches_far(place: str) -> bool:
     pattern = to_pattern(place)
     return pattern in BLOCKS or _SHOWN_ELSEWHERE.fullmatch(pattern) is not None
-
-
-def _list_showing_blocks(sheet: VersionSheet, place: str) -> list[Node]:
-    """The picture of the retries, and the settings that differ from the contract's, show more of a policy."""
-    block = sheet.find_drawn_block(sheet.root.find_nearest_by_id(place))
-    if block.parent and block.pattern == "contracts.*.operations.*" and ".headers." in place:
-        # Each names the headers that the others lack.
-        return block.parent.children
-    if block.contract is None or ".policy." not in block.pattern:
-        return [block]
-    policy = block.contract["policy"]
-    blocks = [block, policy["retry"], *policy["operations"], *policy["environments"]]
-    if sheet.form and sheet.form.node.id == policy["timeouts"].id:
-        blocks.append(policy["timeouts"])
-    return blocks
