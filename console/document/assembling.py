@@ -9,6 +9,7 @@ from console.document import change_list, contents, folding, rendering
 from console.document.chapters import CHAPTERS, Chapter
 from console.document.nodes import Node
 from console.document.sheet import Sheet
+from console.document.values import count_blanks
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,11 +21,14 @@ class DrawnChapter:
 
 def draw_document(sheet: Sheet) -> dict[str, object]:
     """Return the context for chapters.html, contents.html and change_list.html in console/document/."""
+    chapters = [_draw_chapter(sheet, chapter) for chapter in CHAPTERS]
+    leading_html = _draw_notes(sheet, sheet.placed_notes.leading)
     return {
         "sheet": sheet,
-        "chapters": [_draw_chapter(sheet, chapter) for chapter in CHAPTERS],
+        "chapters": chapters,
+        "blank_count": count_blanks(leading_html) + sum(count_blanks(chapter.html) for chapter in chapters),
         "contents": contents.list_entries(sheet),
-        "leading_html": _draw_notes(sheet, sheet.placed_notes.leading),
+        "leading_html": leading_html,
         "listed_changes": change_list.list_changes(sheet),
     }
 

@@ -12,17 +12,17 @@ from console.fields.text import format_example
 from console.text.visible_text import describe_invisible
 
 
-def draw_control(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
+def draw_control(drawing: Drawing, node: Node, question: str, derived: str, *, has_focus: bool) -> SafeString:
     return format_html(
         '<{0} class="slot" data-address="{1}"{2}>{3}</{0}>',
         "div" if node.spec.kind == "code" else "span",
         node.address,
         values.draw_field_attributes(drawing.sheet, node),
-        _draw_entry(drawing, node, question, derived),
+        _draw_entry(drawing, node, question, derived, has_focus=has_focus),
     )
 
 
-def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str) -> SafeString:
+def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, has_focus: bool) -> SafeString:
     spec, names, address = node.spec, drawing.sheet.names, node.address
     text = names.write(node) if node.typed is None else node.typed
     custom_field = names.find_custom_field(node)
@@ -32,7 +32,6 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str) -> Sa
         classes += " is-default"
     if question and not text and not derived:
         classes += " is-blank"
-        drawing.blank_addresses.add(address)
     attributes: dict[str, str | bool] = {
         "class": classes,
         "id": f"field-{address}",
@@ -41,7 +40,7 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str) -> Sa
         "aria-description": description.get("help", ""),
         "aria-invalid": "true" if node.problem else False,
         "aria-describedby": f"problem-{address}" if node.problem else False,
-        "autofocus": drawing.claim_focus(node),
+        "autofocus": has_focus,
     }
     if "choices" in description:
         return _draw_select(attributes, dict(description["choices"] + description.get("answers", [])), text, question)
@@ -56,7 +55,6 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str) -> Sa
             control = format_html('<span class="code-field" id="code-{}">{}</span>', address, control)
     else:
         if spec.suggestions:
-            drawing.option_kinds.add(spec.suggestions)
             attributes["list"] = f"{drawing.id}-{spec.suggestions}"
         attributes["size"] = str(min(max(len(text or derived or question or format_example(spec)), 3), 60))
         control = format_html('<input type="text"{} value="{}">', flatatt(attributes), text)

@@ -1,11 +1,9 @@
-"""One block while it is drawn. It remembers what its layout has placed, so that no other value stays hidden."""
+"""How one block is to be drawn: open or folded, with blanks or without."""
 
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from console.document import table_layouts
 from console.document.compared_nodes import has_changes
 from console.document.editing.block_form import BlockForm
 from console.document.fallbacks import describe_fallbacks
@@ -17,16 +15,11 @@ MAX_OPEN_ITEMS = 10
 """A longer list of operations, frames or events has one line for each."""
 
 
-@dataclass
+@dataclass(frozen=True)
 class Drawing:
     sheet: Sheet
     node: Node
     form: BlockForm | None = None
-    placed: set[Node] = field(default_factory=set)
-    blank_addresses: set[str] = field(default_factory=set)
-    option_kinds: set[str] = field(default_factory=set)
-    tables: list[Node] = field(default_factory=list)
-    focused_address: str = ""
 
     @property
     def id(self) -> str:
@@ -96,10 +89,9 @@ class Drawing:
 
     @property
     def is_unfolded(self) -> bool:
-        """Whether an operation is drawn open. Ask after its layout, which finds the blanks."""
+        """Whether an operation is drawn open, even if it has no blanks."""
         has_findings = self.node.address in self.sheet.findings_by_block
-        needs_author = has_findings or self.has_defaults or bool(self.blank_addresses)
-        return self.shows_everything or needs_author or self._is_wished()
+        return self.shows_everything or has_findings or self.has_defaults or self._is_wished()
 
     def _is_wished(self) -> bool:
         node = self.node
@@ -154,31 +146,3 @@ class Drawing:
             elif row.change in ("added", "removed") and row.parent and row.parent.change == "changed":
                 sentences.append(f"{row.change.capitalize()}: {title}.")
         return sentences
-
-    def list_unplaced(self) -> tuple[list[Node], list[Node]]:
-        """Return the values and tables that the layout left out: those to show, and those that *Add* offers."""
-        stated, offered = [], []
-        for node in self._iter_unplaced(self.node):
-            if self.form and node in self.form.added:
-                offered.append(node)
-            elif node.is_stated:
-                stated.append(node)
-            elif self.form and (not node.spec.protocols or self.protocol in (None, *node.spec.protocols)):
-                offered.append(node)
-        return stated, offered
-
-    def _iter_unplaced(self, node: Node) -> Iterator[Node]:
-        if node in self.placed:
-            return
-        if node.is_value or table_layouts.is_table(node):
-            yield node
-            return
-        for child in node.own_children:
-            yield from self._iter_unplaced(child)
-
-    def claim_focus(self, node: Node) -> bool:
-        """The focus goes to the first control within the node that asked for it."""
-        if self.focused_address or self.form is None or self.form.focus not in list(node.walk_up()):
-            return False
-        self.focused_address = node.address
-        return True

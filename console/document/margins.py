@@ -6,6 +6,7 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString
 
+from console.document.canvas import Canvas
 from console.document.drawing import Drawing
 from console.document.nodes import Node
 from console.document.sheet import Sheet
@@ -26,15 +27,15 @@ def render_threads(sheet: Sheet, block: Node) -> SafeString:
     return render_to_string("console/document/threads.html", context)
 
 
-def render_margin(drawing: Drawing) -> SafeString:
-    """Call it after `render_body`, which finds the blanks."""
+def render_margin(canvas: Canvas) -> SafeString:
+    drawing = canvas.drawing
     sheet, address = drawing.sheet, drawing.node.address
     if drawing.node in sheet.folded_contracts:
         return _count_remarks(sheet, address)
     findings, needed = [], []
     for node, finding in _list_findings(drawing):
-        is_empty_table = node in drawing.tables and not node.children and sheet.is_draft
-        is_about_blank = finding.code in _ABSENCE_RULES and (is_empty_table or node.address in drawing.blank_addresses)
+        is_empty_table = node in canvas.tables and not node.children and sheet.is_draft
+        is_about_blank = finding.code in _ABSENCE_RULES and (is_empty_table or node.address in canvas.blank_addresses)
         if not is_about_blank or finding.severity == Severity.WARNING:
             findings.append((node, finding))
         elif finding.severity == Severity.ERROR:

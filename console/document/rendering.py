@@ -7,7 +7,8 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.document import controls, folding, table_layouts, tables, values
+from console.document import folding
+from console.document.canvas import Canvas
 from console.document.compared_nodes import has_changes
 from console.document.drawing import Drawing
 from console.document.margins import render_margin, render_threads
@@ -17,24 +18,14 @@ from console.document.sheet import Sheet
 from registry.design.record.contracts import Protocol
 
 
-def place(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
-    """Draw a value or a table as the block's mode asks."""
-    drawing.placed.add(node)
-    if table_layouts.is_table(node) and (drawing.form or drawing.sheet.is_editable or node.is_stated):
-        return tables.draw_table(drawing, node, place, question)
-    if drawing.form and node.is_typed:
-        return controls.draw_control(drawing, node, question, derived)
-    return values.draw_value(drawing, node, question, derived)
-
-
 def render_block(sheet: Sheet, node: Node) -> SafeString:
     if folding.is_folded(sheet, node):
         return folding.draw_placeholder(node)
     form = sheet.form if sheet.form and sheet.form.node.address == node.address else None
     drawing = Drawing(sheet, form.node if form else node, form)
-    body = render_body(drawing)
-    margin = render_margin(drawing)
-    sheet.blank_count += len(drawing.blank_addresses)
+    canvas = Canvas(drawing)
+    body = _render_body(canvas)
+    margin = render_margin(canvas)
     threads = render_threads(sheet, node)
     if not body and not margin and not threads:
         return SafeString()
@@ -83,9 +74,10 @@ def _draw_attributes(sheet: Sheet, block: Node, *, is_change: bool) -> SafeStrin
     return attributes
 
 
-def render_body(drawing: Drawing) -> SafeString:
+def _render_body(canvas: Canvas) -> SafeString:
+    drawing = canvas.drawing
     sheet, node = drawing.sheet, drawing.node
-    context = dict(drawing.context)
+    context = drawing.context | {"canvas": canvas}
     if node.block.prompt:
         return _render_add_line(drawing, context)
     if drawing.is_unused:
@@ -99,15 +91,14 @@ def render_body(drawing: Drawing) -> SafeString:
     if node.block.line_template:
         context["line"] = render_to_string(f"console/document/blocks/{node.block.line_template}.html", context)
     context["layout"] = render_to_string(f"console/document/blocks/{node.block.template}.html", context)
-    stated, offered = drawing.list_unplaced()
-    context["stated"] = [(child, place(drawing, child)) for child in stated]
+    stated, offered = canvas.list_unplaced()
+    context["stated"] = [(child, canvas.place(child)) for child in stated]
     if drawing.form is None:
         return render_to_string("console/document/block.html", context)
-    had_focus = bool(drawing.focused_address)
-    context["offered"] = [(child, place(drawing, child)) for child in offered]
-    has_focus = bool(drawing.focused_address) and not had_focus
-    context["is_add_open"] = has_focus or any(child.is_stated for child in offered)
-    context["options"] = {kind: sheet.names.list_options(kind, node) for kind in sorted(drawing.option_kinds)}
+    earlier_focus = canvas.focus
+    context["offered"] = [(child, canvas.place(child)) for child in offered]
+    context["is_add_open"] = canvas.focus is not earlier_focus or any(child.is_stated for child in offered)
+    context["options"] = {kind: sheet.names.list_options(kind, node) for kind in sorted(canvas.option_kinds)}
     return render_to_string("console/document/form.html", context)
 
 

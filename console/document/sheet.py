@@ -34,8 +34,6 @@ class Sheet:
     """None unless the record is the newest text of its version."""
     stray_texts: Sequence[tuple[str, str]] = ()
     """Why a posted text wasn't saved, and that text, where the page has no field for it."""
-    blank_count = 0
-    """Grows while the blocks are drawn."""
     own_url = ""
     """The page's address with its query, to which `&show=` can be added. Without it, nothing can be unfolded."""
     unfolded: Sequence[str] = ()

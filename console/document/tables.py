@@ -15,13 +15,12 @@ from registry.design.record.base import MAX_LIST_LENGTH
 
 MAX_COLUMNS = 7
 """A row with more takes several lines, with a label above each value."""
-DrawValue = Callable[[Drawing, Node, str], SafeString]
+DrawValue = Callable[[Node, str], SafeString]
 _ROW_BUTTONS = (("up", "up", "Move up"), ("down", "down", "Move down"), ("delete", "cross", "Delete"))
 
 
 def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: str = "") -> SafeString:
     """`question` is that of the blank while the list is empty."""
-    drawing.tables.append(items)
     rows = list(items)
     is_edited = drawing.form is not None or drawing.sheet.is_editable
     if is_edited and len(rows) < MAX_LIST_LENGTH and not drawing.node.block.takes_files:
@@ -78,7 +77,7 @@ def _draw_row(
             question = table_layouts.get_question(items, row, column)
         if items.pattern == "parties" and not is_new:
             question = _ask_party(drawing, row, column.name, question)
-        cells.append((classes, column.label, draw_value(drawing, row[column.name], question)))
+        cells.append((classes, column.label, draw_value(row[column.name], question)))
     if _has_results(drawing):
         context = {"title": row.stored.title, "result": (drawing.sheet.scenario_results or {}).get(row.stored.title)}
         cells.append(

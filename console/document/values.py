@@ -18,6 +18,7 @@ from console.templatetags.notes import note_html
 
 _LONG_WORD = re.compile(r"[^\s-]{21}")
 """Only these may break anywhere. A table would otherwise squeeze short words too."""
+_BLANK = re.compile(r'class="(?:value|entry)[a-z -]* is-blank[^<>]*>')
 _LITERAL_FIELDS = ("url", "token_endpoint", "header", "idempotency_header", "scopes", "webhook", "file_pattern")
 MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
 
@@ -39,7 +40,6 @@ def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = 
     elif derived:
         content = escape(derived)
     elif question and sheet.is_draft:
-        drawing.blank_addresses.add(address)
         classes, content = "value is-blank", escape(question)
         if node.spec.kind in ("choice", "yesno"):
             classes += " has-choices"
@@ -63,6 +63,11 @@ def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = 
         note,
         draw_field_attributes(sheet, node),
     )
+
+
+def count_blanks(html: str) -> int:
+    """Count them as the script does. Users' text can't look like one, because its angle brackets are escaped."""
+    return len(_BLANK.findall(html))
 
 
 def draw_field_attributes(sheet: Sheet, node: Node) -> SafeString:

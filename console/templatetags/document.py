@@ -16,6 +16,7 @@ from console.document import (
     tables,
     wording,
 )
+from console.document.canvas import Canvas
 from console.document.change_list import name_place
 from console.document.nodes import Node
 from console.document.sheet import Sheet
@@ -44,7 +45,8 @@ register.simple_tag(diagrams.render_saga, name="saga_diagram")
 @register.simple_tag(takes_context=True, name="value")
 def place_value(context: template.Context, node: Node, question: str = "", derived: str = "") -> SafeString:
     """Draw a value or a table. With a question, it is a blank of the template."""
-    return rendering.place(context["drawing"], node, question, derived)
+    canvas: Canvas = context["canvas"]
+    return canvas.place(node, question, derived)
 
 
 @register.simple_tag(takes_context=True, name="draw")
@@ -70,7 +72,7 @@ def list_custom_fields(context: template.Context, items: Node) -> list[tuple[Def
     if any(row["name"].change for row in items):
         # The block then lists them as a table, with their names marked.
         return []
-    drawing.placed.add(items)
+    context["canvas"].placed.add(items)
     rows = list(items)
     if drawing.sheet.is_draft and not drawing.form:
         rows += names.list_missing_custom_rows(items)
@@ -91,7 +93,7 @@ def skip_value(context: template.Context, node: Node) -> str:
     """Leave out a value that the position of its block shows."""
     is_paragraph = node.parent is not None and note_places.find_explained_block(node.parent) is not None
     if not node.change or (is_paragraph and node.change != "changed"):
-        context["drawing"].placed.add(node)
+        context["canvas"].placed.add(node)
     return ""
 
 
