@@ -69,10 +69,10 @@ from console.dead_letters import (
     redrives,
     sources,
 )
-from console.document import history as draft_history
 from console.document import old_addresses
 from console.document import page as document
 from console.document.editing import form_views, prose_views, script_views
+from console.document.editing import history as draft_history
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports

@@ -6,8 +6,8 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from console.charts import policy_picture
-from console.document.assembling import draw_document
-from console.document.change_list import ListedChange, list_changes
+from console.document.comparing.change_list import ListedChange, list_changes
+from console.document.reading.assembling import draw_document
 from console.document.sheet import Sheet
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels

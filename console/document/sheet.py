@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from console.changes.alignment import Budget
-from console.document.compared_nodes import ComparedNode, has_changes, iter_changes
+from console.document.comparing.compared_nodes import ComparedNode, has_changes, iter_changes
 from console.document.editing.block_form import BlockForm
 from console.document.nodes import Node
 from console.document.note_places import PlacedNotes, place_notes

@@ -9,8 +9,8 @@ from django.middleware.csrf import get_token
 from django.urls import reverse
 
 from console.current_user import get_user
-from console.document import live_values
 from console.document.nodes import Node
+from console.document.reading import live_values
 from console.document.sheet import ByBlock, Sheet
 from console.integration import discussion
 from console.requests import PageRequest

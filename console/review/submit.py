@@ -14,7 +14,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.accounts import single_sign_on
 from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
-from console.document.change_list import list_changes
+from console.document.comparing.change_list import list_changes
 from console.document.links import build_field_url
 from console.document.nodes import Node
 from console.document.sheet import Sheet

@@ -4,9 +4,9 @@ from typing import Any
 
 from django.urls import reverse
 
-from console.document import change_list
-from console.document.assembling import draw_document
-from console.document.description_changes import list_description_changes
+from console.document.comparing import change_list
+from console.document.comparing.description_changes import list_description_changes
+from console.document.reading.assembling import draw_document
 from console.document.sheet import Sheet
 from console.document.version_sheet import DiscussedSheet
 from console.integration import discussion

@@ -12,10 +12,11 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.document import margins, page
+from console.document import page
 from console.document.editing import typed_values
 from console.document.editing.pasting import to_control_text
 from console.document.nodes import Node
+from console.document.reading import margins
 from console.document.version_sheet import VersionSheet
 from console.document.wording import format_value
 from console.forms.action_forms import ActionForm, FlagField, NumberField, TextField

@@ -6,19 +6,12 @@ from django import template
 from django.utils.html import escape
 from django.utils.safestring import SafeString
 
-from console.document import (
-    contents,
-    diagrams,
-    field_descriptions,
-    note_places,
-    operation_headers,
-    rendering,
-    tables,
-    wording,
-)
-from console.document.canvas import Canvas
-from console.document.change_list import name_place
+from console.document import note_places, wording
+from console.document.comparing.change_list import name_place
+from console.document.editing import field_descriptions
 from console.document.nodes import Node
+from console.document.reading import contents, diagrams, operation_headers, rendering, tables
+from console.document.reading.canvas import Canvas
 from console.document.sheet import Sheet
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies

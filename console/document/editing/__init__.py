@@ -1,1 +1,1 @@
-"""Turns what an author types and presses into changes of the draft."""
+"""The controls, and the changes of the draft that follow from what an author types and presses."""

@@ -2,11 +2,11 @@
 
 from collections.abc import Callable
 
-from console.document import table_layouts
 from console.document.editing import adding, block_actions, history_actions, pasting, texts, typed_values
 from console.document.editing.edits import TypedText
 from console.document.editing.workspace import Workspace
 from console.document.nodes import Node
+from console.document.reading import table_layouts
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
 from registry.design.record.answers import WORDS

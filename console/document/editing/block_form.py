@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 
 from pydantic import ValidationError
 
-from console.document import table_layouts
 from console.document.editing import texts
 from console.document.editing.edits import Edit, Outcome, TypedText, UnsavedText
 from console.document.nodes import NEW_ROW, Node
 from console.document.pickers import Names
+from console.document.reading import table_layouts
 from console.forms import sealing
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import Problem

@@ -1,6 +1,6 @@
 """The buttons that go back in the history: undo, redo, and bringing a deleted item back."""
 
-from console.document.edit_names import name_changes
+from console.document.editing.edit_names import name_changes
 from console.document.editing.workspace import Workspace
 from console.document.pickers import Names
 from registry.design.writing.identities import is_within

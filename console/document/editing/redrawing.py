@@ -7,11 +7,12 @@ from django.template.loader import render_to_string
 from pydantic import BaseModel, Field
 
 from console.authoring import presence
-from console.document import contents, diagrams, page, rendering
+from console.document import page
 from console.document.blocks import BLOCKS
 from console.document.editing.block_form import BlockForm
 from console.document.editing.edits import PlaceId
 from console.document.nodes import Node
+from console.document.reading import contents, diagrams, rendering
 from console.document.version_sheet import VersionSheet
 from registry.design.writing.identities import to_pattern
 from registry.services.authoring import draft_history

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable
 
-from console.document import table_layouts
 from console.document.editing import shortcuts, typed_values
 from console.document.editing.edits import Reason, TypedText, UnsavedText
 from console.document.editing.workspace import Workspace
 from console.document.nodes import NEW_ROW, Node
 from console.document.pickers import Names
+from console.document.reading import table_layouts
 from registry.access import permissions
 from registry.design.writing.identities import IDENTITY
 from registry.models import DraftEdit

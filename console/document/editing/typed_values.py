@@ -3,8 +3,8 @@
 from dataclasses import replace
 from typing import Any
 
-from console.document import answers, pickers
-from console.document.editing import statuses
+from console.document import pickers
+from console.document.editing import answers, statuses
 from console.document.nodes import Node
 from console.fields import lists, quantity_fields
 from console.fields.text import parse_control

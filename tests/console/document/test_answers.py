@@ -6,10 +6,11 @@ import re
 import pytest
 from integration_registry import settings as sdk
 
-from console.document import answers, fallbacks
-from console.document.assembling import draw_document
+from console.document.editing import answers
 from console.document.nodes import Node
-from console.document.rendering import render_block
+from console.document.reading import fallbacks
+from console.document.reading.assembling import draw_document
+from console.document.reading.rendering import render_block
 from console.document.sheet import Sheet
 from registry.delivery.document import compile_settings
 from registry.design.record import addresses, documents

@@ -2,7 +2,7 @@
 
 import pytest
 
-from console.document.change_list import list_changes
+from console.document.comparing.change_list import list_changes
 from console.document.sheet import Sheet
 from registry.services.authoring import revisions
 

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from django.template.loader import render_to_string
 
-from console.document.assembling import draw_document
+from console.document.reading.assembling import draw_document
 from console.document.sheet import Sheet
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import SECTIONS, documents

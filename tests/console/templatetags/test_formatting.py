@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 from django.utils.html import strip_tags
 
-from console.document.marking import mark_change
+from console.document.comparing.marking import mark_change
 from console.document.sheet import Sheet
 from console.live import settings_table
 from console.templatetags import formatting

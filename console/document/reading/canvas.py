@@ -5,9 +5,10 @@ from dataclasses import dataclass, field
 
 from django.utils.safestring import SafeString
 
-from console.document import controls, table_layouts, tables, values
-from console.document.drawing import Drawing
+from console.document.editing import controls
 from console.document.nodes import Node
+from console.document.reading import table_layouts, tables, values
+from console.document.reading.drawing import Drawing
 
 
 @dataclass(slots=True)

@@ -5,11 +5,12 @@ from dataclasses import dataclass
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
-from console.document import change_list, contents, folding, rendering
 from console.document.chapters import CHAPTERS, Chapter
+from console.document.comparing import change_list, folding
 from console.document.nodes import Node
+from console.document.reading import contents, rendering
+from console.document.reading.values import count_blanks
 from console.document.sheet import Sheet
-from console.document.values import count_blanks
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,9 +10,9 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.document.assembling import draw_document
-from console.document.edit_names import list_changed_nodes, name_changes
+from console.document.editing.edit_names import list_changed_nodes, name_changes
 from console.document.nodes import Node
+from console.document.reading.assembling import draw_document
 from console.document.sheet import Sheet
 from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.numbers import parse_number

@@ -7,13 +7,13 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.document import folding
-from console.document.canvas import Canvas
-from console.document.compared_nodes import has_changes
-from console.document.drawing import Drawing
-from console.document.margins import render_margin, render_threads
+from console.document.comparing import folding
+from console.document.comparing.compared_nodes import has_changes
 from console.document.nodes import Node
 from console.document.note_places import find_explained_block
+from console.document.reading.canvas import Canvas
+from console.document.reading.drawing import Drawing
+from console.document.reading.margins import render_margin, render_threads
 from console.document.sheet import Sheet
 from registry.design.record.contracts import Protocol
 

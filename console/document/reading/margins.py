@@ -6,9 +6,9 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString
 
-from console.document.canvas import Canvas
-from console.document.drawing import Drawing
 from console.document.nodes import Node
+from console.document.reading.canvas import Canvas
+from console.document.reading.drawing import Drawing
 from console.document.sheet import Sheet
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents

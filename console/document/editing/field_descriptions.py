@@ -7,7 +7,7 @@ from typing import Any
 from django.utils.html import json_script
 from django.utils.safestring import SafeString
 
-from console.document import answers
+from console.document.editing import answers
 from console.document.nodes import Node
 from console.fields.text import format_example
 from registry.design.custom_values import Definition

@@ -1,0 +1,1 @@
+"""Shows what has changed between two versions."""

@@ -1,0 +1,1 @@
+"""Draws the chapters, blocks and values of a sheet."""
