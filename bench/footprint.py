@@ -1,4 +1,4 @@
-"""Compares the processor time of starting, and the memory of all processes, with those of a released commit."""
+"""Measures the processor time of starting, and the memory of all processes."""
 
 import argparse
 import os
@@ -24,7 +24,6 @@ from server.launching.processes import Process, spawn
 from server.launching.programs import ensure_programs, ensure_prometheus
 from server.places import PROJECT, VENV
 
-RELEASED = "c67b8fe"
 SETTLES_WITHIN_S = 25
 """The time after the first answer in which the worker and the demo's services start."""
 IS_IDLE_AFTER_S = 60
@@ -37,10 +36,10 @@ VISITS = 100
 Figures = dict[str, float]
 
 
-def check_out(commit: str, folder: Path) -> Path:
+def check_out(folder: Path) -> Path:
     """Return a checkout with its own packages and this one's servers. As after a download, nothing is compiled yet."""
     folder.mkdir()
-    subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", commit]), cwd=folder, check=True)
+    subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", "HEAD"]), cwd=folder, check=True)
     subprocess.run([sys.executable, "-c", INSTALL], cwd=folder, stdout=sys.stderr, check=True)
     servers = ensure_programs().parent
     ensure_prometheus(VENV / "prometheus")
@@ -109,7 +108,7 @@ def measure_installation(code: Path) -> Figures:
         idle = measure_megabytes(roots)
         work(port, headers)
         used = measure_megabytes(roots)
-    print(f"{code.name}: idle {dict(idle)}, after work {dict(used)}", file=sys.stderr)
+    print(f"Idle {dict(idle)}, after work {dict(used)}", file=sys.stderr)
     return {
         "`manage.py verify_trail`, s": seconds,
         "an idle installation, MB": idle.total(),
@@ -117,24 +116,21 @@ def measure_installation(code: Path) -> Figures:
     }
 
 
-def compare(commit: str) -> str:
+def measure() -> str:
     """Return the rows of the table."""
     with tempfile.TemporaryDirectory(prefix="registry-bench-") as folder:
         Path(folder).chmod(0o711)
-        old_code, new_code = check_out(commit, Path(folder, "old")), check_out("HEAD", Path(folder, "new"))
-        old, new = measure_demo(old_code), measure_demo(new_code)
-        old |= measure_installation(old_code)
-        new |= measure_installation(new_code)
-    return "\n".join(f"| {name} | {old[name]:.4g} | {new[name]:.4g} | {new[name] / old[name]:.2f} |" for name in old)
+        code = check_out(Path(folder, "code"))
+        figures = measure_demo(code) | measure_installation(code)
+    return "\n".join(f"| {name} | {figure:.4g} |" for name, figure in figures.items())
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--from", dest="commit", default=RELEASED)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     os.chdir(PROJECT)
-    rows = compare(options.commit)
+    rows = measure()
     text = f"""## Starting and memory
 
 `python -m bench.footprint --write`, {datetime.now(UTC):%F}, on {machine.describe()}.
@@ -143,8 +139,8 @@ Processor time and memory (PSS) of all processes, with PostgreSQL and Valkey. Th
 Its work is {VISITS * len(PAGES)} pages, \
 {VISITS // 10 * len(EXPORTS)} exports as Markdown, Word and PDF, and {VISITS // 10} imports of Word files.
 
-| | {options.commit} | this version | ratio |
-|---|---:|---:|---:|
+| | cost |
+|---|---:|
 {rows}
 """
     print(text)

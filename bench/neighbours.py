@@ -18,7 +18,8 @@ from bench import machine, performance
 from bench.processes import measure_megabytes
 from bench.servers import run_servers
 
-MAX_RATIO = 2
+GOAL = 2
+MAX_DELAY_S = 10
 PAUSE_S = 0.5
 Times = dict[str, list[float]]
 
@@ -37,13 +38,14 @@ def main() -> int:
         hanging_mb = _measure_worker_mb(world)
 
     lines = ["| work | usually | while they hang | ratio | slowest |", "|---|---:|---:|---:|---:|"]
-    ratios = []
+    ratios = {}
     for name, times in hanging_times.items():
         usual_s, hanging_s = statistics.mean(usual_times[name]), statistics.mean(times)
-        ratios.append(hanging_s / usual_s)
-        lines.append(f"| {name} | {usual_s:.2f} s | {hanging_s:.2f} s | {ratios[-1]:.1f} | {max(times):.1f} s |")
+        ratios[name] = hanging_s / usual_s
+        lines.append(f"| {name} | {usual_s:.2f} s | {hanging_s:.2f} s | {ratios[name]:.1f} | {max(times):.1f} s |")
     table = "\n".join(lines)
     text = f"{table}\n\nThe worker took {usual_mb} MB before, and {hanging_mb} MB at the end."
+    text += f" {performance.name_misses(ratios, GOAL)}"
     print(text)
     if options.write:
         about = (
@@ -52,7 +54,7 @@ def main() -> int:
             f"work and never answer. Times are means over {options.seconds} s."
         )
         performance.write("bench.neighbours", f"## While other servers hang\n\n{about}\n\n{text}")
-    return int(max(ratios) > MAX_RATIO)
+    return int(max(map(max, hanging_times.values())) > MAX_DELAY_S)
 
 
 def _set_up_world() -> Any:

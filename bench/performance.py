@@ -17,3 +17,10 @@ def write(section: str, text: str, page: Path = PAGE) -> None:
         content = f"{content.rstrip()}\n\n{begin}\n{end}\n"
     block = f"{begin}\n{text.rstrip()}\n{end}"
     page.write_text(re.sub(f"{begin}.*?{end}", lambda _: block, content, flags=re.DOTALL), encoding="utf-8")
+
+
+def name_misses(ratios: dict[str, float], goal: float) -> str:
+    names = [name for name, ratio in ratios.items() if round(ratio, 2) > goal]
+    if not names:
+        return f"All meet the goal of {goal}."
+    return f"The goal of {goal} is missed by: {'; '.join(names)}."

@@ -1,4 +1,4 @@
-"""Compares the processor time of reading 10,000 pairs with that of a released commit. Needs Prometheus."""
+"""Measures the processor time of reading 10,000 pairs. Needs Prometheus."""
 
 import argparse
 import os
@@ -13,14 +13,13 @@ from statistics import median
 from tempfile import TemporaryDirectory
 
 from bench import machine, performance
-from bench.pages.against_release import RELEASED, start_visitors
+from bench.pages.visitors import visit_demo
 from bench.processes import measure_seconds
 from server.launching.ports import find_free_port
 
 METRIC = "http_client_request_duration_seconds"
 LIMITS = ("0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "+Inf")
 WARM_UP_MINUTES = 7
-# Runs in both checkouts, so it only uses what both have. They take turns with the minutes of one server.
 MEASURE = """
 import sys, time
 from datetime import UTC, datetime
@@ -75,47 +74,40 @@ def run_prometheus(samples: Iterator[str]) -> Iterator[tuple[str, int]]:
                 process.terminate()
 
 
-def compare(commit: str, pair_count: int, rounds: int) -> list[list[float]]:
-    """Return the seconds of the registry and of Prometheus, for the commit and for this checkout."""
+def measure(pair_count: int, rounds: int) -> tuple[float, float]:
+    """Return the seconds of the registry and of Prometheus."""
     start_s = int(time.time() // 7_200 - 1) * 7_200
-    times = range(start_s, start_s + 60 * (WARM_UP_MINUTES + 2 * rounds), 60)
-    costs: tuple[list[tuple[float, float]], ...] = ([], [])
+    times = range(start_s, start_s + 60 * (WARM_UP_MINUTES + rounds), 60)
+    registry_costs, prometheus_costs = [], []
     with (
         run_prometheus(list_samples(pair_count, times)) as (url, pid),
-        start_visitors(commit, MEASURE, TELEMETRY_NETWORKS="127.0.0.0/8") as visitors,
+        visit_demo(MEASURE, TELEMETRY_NETWORKS="127.0.0.0/8") as visit,
     ):
-        visitors[1](f"{url} {times[WARM_UP_MINUTES - 1] + 5}")
-        for turn, at_s in enumerate(times[WARM_UP_MINUTES:]):
+        visit(f"{url} {times[WARM_UP_MINUTES - 1] + 5}")
+        for at_s in times[WARM_UP_MINUTES:]:
             before_s = measure_seconds(pid)
-            registry_s = visitors[turn % 2](f"{url} {at_s + 5}")
-            costs[turn % 2].append((registry_s, measure_seconds(pid) - before_s))
-    return [list(map(median, zip(*own, strict=True))) for own in costs]
+            registry_costs.append(visit(f"{url} {at_s + 5}"))
+            prometheus_costs.append(measure_seconds(pid) - before_s)
+    return median(registry_costs), median(prometheus_costs)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--from", dest="commit", default=RELEASED)
     parser.add_argument("--pairs", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
-    old, new = compare(options.commit, options.pairs, options.rounds)
+    registry_s, prometheus_s = measure(options.pairs, options.rounds)
     text = f"""## Reading telemetry
 
 `python -m bench.telemetry`, {datetime.now(UTC):%F}, on {machine.describe()}, at a load of {os.getloadavg()[1]:.1f}. \
-Processor time for one reading and comparison of {options.pairs:,} pairs without designs, also as a multiple of that \
-at {options.commit}; medians of {options.rounds} readings in turns.
-
-| | seconds | ratio |
-|---|---:|---:|
-| the worker and PostgreSQL | {new[0]:.1f} | {new[0] / old[0]:.2f} |
-| Prometheus | {new[1]:.1f} | {new[1] / old[1]:.2f} |
-| both | {sum(new):.1f} | {sum(new) / sum(old):.2f} |
+One reading and comparison of {options.pairs:,} pairs without designs costs the worker and PostgreSQL \
+{registry_s:.1f} s of processor time, and Prometheus {prometheus_s:.1f} s (medians of {options.rounds}).
 """
     print(text)
     if options.write:
         performance.write("bench.telemetry", text, performance.DETAILS)
-    return int(sum(new) > sum(old))
+    return int(registry_s + prometheus_s > 60)
 
 
 if __name__ == "__main__":

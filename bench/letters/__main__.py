@@ -121,7 +121,8 @@ def count_queries(measurements: Measurements) -> dict[str, list[int]]:
 def report(rates: "list[Rate]", measurements: Measurements, options: argparse.Namespace, load: float) -> Iterator[str]:
     yield "## Dead letters"
     yield f"\n`python -m bench.letters`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
-    yield f"The machine's load was {load:.1f} before and {os.getloadavg()[0]:.1f} after; the measurement makes 1."
+    yield f"The machine's load was {load:.1f} before and {os.getloadavg()[0]:.1f} after."
+    yield "The benchmark itself adds a load of 1."
     if options.rounds:
         yield from report_rates(rates, options)
     yield "\n### Read"

@@ -90,7 +90,8 @@ def report(
 ) -> Iterator[str]:
     yield "## Live settings"
     yield f"\n`python -m bench.live`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
-    yield f"The machine's load was {load[0]:.1f} before and {load[1]:.1f} after; the measurement makes up to 2."
+    yield f"The machine's load was {load[0]:.1f} before and {load[1]:.1f} after."
+    yield "The benchmark itself adds a load of up to 2."
     yield "One core for the server, one for the load; all in turns; medians of rounds, ratios within a round.\n"
     yield from report_reads(targets, options)
     yield from report_followers(fan_outs, options)

@@ -1,4 +1,4 @@
-"""Compares an edit and the opening of the document in large records with small ones, and with the last release."""
+"""Compares an edit and the opening of the document in large records with small ones."""
 
 import argparse
 import os
@@ -6,13 +6,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from bench import machine, performance
-from bench.pages.against_release import measure_in_turns, start_visitors
+from bench.pages.visitors import measure_in_turns, visit_demo
 
-RELEASED = "c67b8fe"
-AGAINST_RELEASE = {
-    "an edit in a record with one contract": "edit 1",
-    "opening the usual record": "read usual",
-}
 AGAINST_SMALL_RECORD = {
     "an edit with ten contracts, against one": ("edit 1", "edit 10", 1.5),
     "opening 42 contracts, against the usual record": ("read usual", "read 42", 3),
@@ -33,14 +28,11 @@ def main() -> None:
         f"import runpy; runpy.run_path({str(Path(__file__).with_name('document_visitor.py'))!r}, run_name='__main__')"
     )
     rows = []
-    with start_visitors(RELEASED, script) as (visit_old, visit_new):
-        for name, task in AGAINST_RELEASE.items():
-            seconds, ratio = measure_in_turns((visit_old, task), (visit_new, task), options.rounds)
-            rows.append(format_row(f"{name}, against 0.5.0", f"{seconds * 1000:.0f} ms", ratio, 1))
+    with visit_demo(script) as visit:
         for name, (small, large, goal) in AGAINST_SMALL_RECORD.items():
-            seconds, ratio = measure_in_turns((visit_new, small), (visit_new, large), options.rounds)
+            seconds, ratio = measure_in_turns((visit, small), (visit, large), options.rounds)
             rows.append(format_row(name, f"{seconds * 1000:.0f} ms", ratio, goal))
-        size, ratio = measure_in_turns((visit_new, "bytes 1"), (visit_new, "bytes 10"), 1)
+        size, ratio = measure_in_turns((visit, "bytes 1"), (visit, "bytes 10"), 1)
         rows.append(
             format_row("the bytes of an edit with ten contracts, against one", f"{size / 1000:.1f} kB", ratio, 1.5)
         )

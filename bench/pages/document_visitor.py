@@ -1,4 +1,4 @@
-"""Runs in the Django shell of either checkout. Reads the name of a task, and prints its processor time or its bytes."""
+"""Runs in the Django shell. Reads the name of a task, and prints its processor time or its bytes."""
 
 import html
 import itertools
@@ -9,15 +9,12 @@ import sys
 
 from django.db import connection
 from django.test import Client
-from django.urls import is_valid_path
 
 from bench.pages.processor_time import make_clock
 from registry.models import Integration, Person
 from registry.services.authoring import integrations
-from tests.console.browsing import read_fragment_form
 
 SCRIPT = {"HX-Request": "true"}
-HAS_QUEUE = bool(is_valid_path("/integrations/a/design/edits/"))
 
 
 class DraftPage:
@@ -33,7 +30,7 @@ class DraftPage:
         if size != "usual":
             copies = [contract | {"name": f"api-{number}"} for number in range(1, int(size))]
             version.document["contracts"] = [contract, *copies]
-        slug = f"{'queue' if HAS_QUEUE else 'blocks'}-{size}"
+        slug = f"draft-{size}"
         integrations.create(name=slug, slug=slug, document=version.document, by=ann)
         self.url = f"/integrations/{slug}/design/"
         self.seen = str(contract["policy"]["retry"]["attempt_timeout_ms"])
@@ -49,8 +46,6 @@ class DraftPage:
 
     def edit(self) -> int:
         text = str(next(self.timeouts))
-        if not HAS_QUEUE:
-            return self.edit_in_block(text)
         typed = {"place": "contracts.~0.policy.retry.attempt_timeout_ms", "text": text, "seen": self.seen}
         page = {"version": self.version, "remarks": self.remarks}
         body = json.dumps({"edits": [{"key": text, "texts": [typed]}], "page": page})
@@ -62,15 +57,6 @@ class DraftPage:
             self.remarks.pop(place, None)
             self.remarks |= read_remarks(block)
         return len(body) + len(response.content)
-
-    def edit_in_block(self, text: str) -> int:
-        """Release 0.5.0 opens the block, saves it, and then loads the page."""
-        form = self.client.get(f"{self.url}open/", {"block": "contracts[payments-api].policy.retry"}, headers=SCRIPT)
-        fields = read_fragment_form(form.json()["body"].partition(">")[2])
-        fields["contracts.0.policy.retry.attempt_timeout_ms"] = text
-        response = self.client.post(f"{self.url}save/", fields, headers=SCRIPT)
-        assert response.json()["state"] == "saved"
-        return len(form.content) + len(response.content) + self.read()
 
 
 def read_remarks(markup: str) -> dict[str, str]:

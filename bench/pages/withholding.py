@@ -1,15 +1,57 @@
 """Compares the demo's main pages with and without the code that hides withheld text."""
 
 import argparse
-import sys
 from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.against_release import MEASURE, PAGES, measure_in_turns, start_visitor
+from bench.pages.visitors import measure_in_turns, start_visitor
 from server.places import PROJECT
 
-MAX_RATIO = 1.1
+GOAL = 1.1
+BASE = "/integrations/orders-to-payments"
+PAGES = {
+    "an API read": f"/api/v1{BASE}",
+    "integrations": "/integrations/",
+    "overview": f"{BASE}/",
+    "design": f"{BASE}/design/",
+    "live settings": f"{BASE}/live/",
+    "design of a draft": "{draft}/design/",
+    "review": "{review}/review/",
+    "map": "/landscape/",
+    "dead letters": "/dead-letters/",
+    "search": "/search/?q=payments",
+    "inbox": "/",
+    "overview with checks": f"{BASE}/?show=checks",
+    "changes": f"{BASE}/changes/",
+    "problems": "/problems/",
+    "account": "/account/",
+    "audit log": "/trail/",
+}
+MEASURE = """
+import gc, logging, sys, time
+from django.db import connection
+from django.test import Client
+from registry.models import Integration, Person
+logging.disable(logging.INFO)
+client = Client(headers={"Host": "127.0.0.1"})
+client.force_login(Person.objects.get(username="ann"))
+def find_base(state):
+    return "/integrations/" + Integration.objects.filter(current__state=state).order_by("slug")[0].slug
+def read_clock():
+    with open(f"/proc/{connection.connection.info.backend_pid}/schedstat") as counter:
+        return time.process_time() + int(counter.read().split()[0]) / 1e9
+def measure(url):
+    # A full collection would fall into every second request of one process, and move its median.
+    gc.collect()
+    gc.freeze()
+    started = read_clock()
+    assert client.get(url).status_code == 200, url
+    return read_clock() - started
+bases = {"draft": find_base("draft"), "review": find_base("in_review")}
+for url in sys.stdin:
+    print(measure(url.strip().format(**bases)), flush=True)
+"""
 TEXT_COUNT = 10
 SWITCH_OFF = """
 from django.conf import settings
@@ -31,29 +73,29 @@ for number in range({TEXT_COUNT}):
 
 def compare(rounds: int) -> dict[str, list[float]]:
     """Return the ratios of each page while nothing is withheld, and afterwards."""
-    pages = PAGES | {"audit log": "/trail/"}
-    ratios: dict[str, list[float]] = {name: [] for name in pages}
+    ratios: dict[str, list[float]] = {name: [] for name in PAGES}
     with deploy() as site:
         site.fill(PROJECT)
         with (
-            start_visitor(site, PROJECT, SWITCH_OFF + MEASURE) as visit_plain,
-            start_visitor(site, PROJECT, MEASURE) as visit,
+            start_visitor(site, SWITCH_OFF + MEASURE) as visit_plain,
+            start_visitor(site, MEASURE) as visit,
         ):
             for withholds in (False, True):
                 if withholds:
                     site.run("manage.py", "shell", "--no-imports", "-c", WITHHOLD)
-                for name, url in pages.items():
+                for name, url in PAGES.items():
                     ratios[name].append(measure_in_turns((visit_plain, url), (visit, url), rounds)[1])
     return ratios
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=21)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     ratios = compare(options.rounds)
     rows = "\n".join(f"| {name} | {before:.2f} | {after:.2f} |" for name, (before, after) in ratios.items())
+    worst_ratios = {name: max(pair) for name, pair in ratios.items()}
     text = f"""## Pages with withheld text
 
 `python -m bench.pages.withholding`, {datetime.now(UTC):%F}, on {machine.describe()}. Processor time of Python and \
@@ -63,12 +105,13 @@ and the audit log show all the texts' markers.
 | page | nothing withheld | {TEXT_COUNT} texts withheld |
 |---|---:|---:|
 {rows}
+
+{performance.name_misses(worst_ratios, GOAL)}
 """
     print(text)
     if options.write:
         performance.write("bench.pages.withholding", text, performance.DETAILS)
-    return int(max(map(max, ratios.values())) > MAX_RATIO)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,0 +1,48 @@
+"""Processes that open pages of the demo on request, and report their processor time."""
+
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from statistics import median
+from subprocess import PIPE
+from tempfile import mkdtemp
+
+from bench.deployment import Deployment, deploy
+from server.places import PROJECT
+
+WARM_UP_ROUNDS = 5
+Visit = Callable[[str], float]
+
+
+@contextmanager
+def start_visitor(site: Deployment, script: str) -> Iterator[Visit]:
+    """Yield a function that sends the script a line, and returns the number that it prints."""
+    static_root = mkdtemp(dir=site.home)
+    site.run("manage.py", "collectstatic", "--no-input", code=PROJECT, STATIC_ROOT=static_root)
+    environment = site.environment | {"STATIC_ROOT": static_root}
+    command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", script]
+    with subprocess.Popen(command, cwd=PROJECT, env=environment, stdin=PIPE, stdout=PIPE, text=True) as process:
+
+        def visit(url: str) -> float:
+            assert process.stdout
+            print(url, file=process.stdin, flush=True)
+            return float(process.stdout.readline())
+
+        yield visit
+
+
+def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds: int) -> tuple[float, float]:
+    """Return the second's time, and its ratio to the first's. The machine's speed changes within seconds."""
+    pairs = [[visit(task) for visit, task in (first, second)] for _ in range(WARM_UP_ROUNDS + rounds)]
+    del pairs[:WARM_UP_ROUNDS]
+    return median(new for _, new in pairs), median(new / old for old, new in pairs)
+
+
+@contextmanager
+def visit_demo(script: str, **settings: str) -> Iterator[Visit]:
+    with deploy() as site:
+        site.environment.update(settings)
+        site.fill(PROJECT)
+        with start_visitor(site, script) as visit:
+            yield visit
