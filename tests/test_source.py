@@ -23,7 +23,6 @@ READS_FOREIGN_TEXT = (
     "registry/dead_letters/failure_headers/",
     "registry/delivery/feed.py",
     "registry/design/compatibility/graphql.py",
-    "registry/search/finder.py",
 )
 NOT_SHOWN = {"laid out", "Bad"}
 """A member of a Literal type, and a heading in the docstring of a rule."""
@@ -117,6 +116,23 @@ def test_no_sentence_decides_a_state_in_python():
 )
 def test_no_sentence_decides_a_state_in_a_page(files, decision):
     assert [path for path in PROJECT.glob(files) if re.search(decision, path.read_text())] == []
+
+
+def find_idle_assertions(tree):
+    """Return the assertions about a count that is at least 0, or about something that is always true."""
+    idle = []
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Assert):
+            for claim in getattr(node.test, "values", [node.test]):
+                if isinstance(claim, ast.Constant | ast.GeneratorExp) or ast.unparse(claim).endswith(">= 0"):
+                    idle.append(ast.unparse(node))
+    return idle
+
+
+def test_no_assertion_is_always_true():
+    assert len(find_idle_assertions(ast.parse("assert count >= 0; assert a or 'b'; assert (a for a in b)"))) == 3
+    for path, tree in iter_modules("tests", "sdk/python/tests"):
+        assert find_idle_assertions(tree) == [], path
 
 
 def list_imports(path, tree):

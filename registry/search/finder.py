@@ -13,6 +13,7 @@ from typing import Any
 from django.db import OperationalError, connection, transaction
 from django.db.models import CharField, Value
 from django.db.models.functions import Concat
+from psycopg.errors import QueryCanceled
 
 from registry.access import permissions, scoping
 from registry.access.scoping.statements import get_restricted_user
@@ -186,7 +187,7 @@ def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND) -> Sear
                 cursor.execute(SET_LIMITS, [str(MAX_MS)])
             return _run_search(question, by, limit)
     except OperationalError as error:
-        if "statement timeout" not in str(error):
+        if not isinstance(error.__cause__, QueryCanceled):
             raise
         return SearchResults(question, took_too_long=True)
 

@@ -59,7 +59,7 @@ def test_metrics_count_integrations_reviews_and_releases(approved: Integration, 
 def test_an_open_review_has_an_age(review: Review, client: Client) -> None:
     samples = scrape_metrics(client)
     assert samples["registry_reviews_open{}"] == 1
-    assert samples["registry_reviews_oldest_open_seconds{}"] >= 0
+    assert 0 < samples["registry_reviews_oldest_open_seconds{}"] <= time.time() - review.submitted_at.timestamp()
 
 
 @pytest.mark.slow

@@ -135,10 +135,12 @@ def test_rule_page_lists_affected_integrations(by_ann: Client, pair: Integration
 
 
 def test_rules_are_searched_by_words_and_severity(by_ann: Client) -> None:
-    response = by_ann.get("/rules/", {"q": "token lifetime", "severity": "warning"})
+    response = by_ann.get("/rules/", {"q": "connect timeout", "severity": "warning"})
     codes = {guide.rule.code for group in response.context["groups"].values() for guide in group}
+    assert "connect-above-read" in codes
+    assert "retry-no-jitter" not in codes
     assert codes <= {code for code, rule in RULES.items() if rule.severity == "warning"}
-    assert by_ann.get("/rules/", {"q": "401 twice"}).context["count"] >= 0
+    assert "401 retried more than once" in text(by_ann.get("/rules/", {"q": "once 401"}))
     assert "No matching rules" in text(by_ann.get("/rules/", {"q": "zebra"}))
     every = by_ann.get("/rules/")
     assert every.context["count"] == len({rule.check for rule in RULES.values()})

@@ -1,5 +1,6 @@
 """The feed with a real database: committed releases are passed on in order, and a restored database is detected."""
 
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -7,7 +8,6 @@ import psycopg
 import pytest
 from django.db import transaction
 
-from registry.delivery import feed as feeds
 from registry.delivery import release_loading, snapshot_file
 from registry.delivery.feed import Feed
 from registry.delivery.snapshot import Change, Snapshot
@@ -173,9 +173,9 @@ def test_unreachable_database_is_retried(transactional_db: None, tmp_path: Path)
     feed.stop_event.wait(0.2)
     assert not feed.is_up
     feed.url = database_url()
-    assert feeds.POLL_EVERY_S < 1
-    while not changes:
+    deadline = time.monotonic() + 30
+    while not changes and time.monotonic() < deadline:
         feed.stop_event.wait(0.05)
     feed.stop()
     feed.join(10)
-    assert feed.state.marks.tokens >= 0
+    assert changes
