@@ -31,7 +31,7 @@ class Canvas:
             self.tables.append(node)
             return tables.draw_table(drawing, node, self.place, question)
         if form and node.is_typed:
-            if self.focus is None and form.focus in node.walk_up():
+            if self.focus is None and form.focus and form.focus in node.walk_up():
                 self.focus = node
             if node.spec.suggestions:
                 self.option_kinds.add(node.spec.suggestions)

@@ -7,7 +7,9 @@ import pytest
 
 from registry.design import diff
 from registry.design.diff import Change
+from registry.design.fields.specs import get_spec
 from registry.design.record import documents
+from registry.design.record.policy import CircuitBreaker
 from tests.registry.design.consequences import describe_consequences
 
 OLD: dict[str, Any] = {
@@ -56,7 +58,7 @@ def test_a_changed_field_shows_both_values_its_unit_and_a_readable_name() -> Non
             "changed",
             30,
             60,
-            "s",
+            get_spec(CircuitBreaker, "open_seconds"),
         )
     ]
 
