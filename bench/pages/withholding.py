@@ -29,7 +29,7 @@ PAGES = {
     "audit log": "/trail/",
 }
 MEASURE = """
-import gc, logging, sys, time
+import logging, sys, time
 from django.db import connection
 from django.test import Client
 from registry.models import Integration, Person
@@ -41,16 +41,16 @@ def find_base(state):
 def read_clock():
     with open(f"/proc/{connection.connection.info.backend_pid}/schedstat") as counter:
         return time.process_time() + int(counter.read().split()[0]) / 1e9
-def measure(url):
-    # A full collection would fall into every second request of one process, and move its median.
-    gc.collect()
-    gc.freeze()
+def measure(url, depth):
+    # Python allocates its stack in chunks. Calls that cross a chunk's end are slow, and middleware moves that end.
+    if depth:
+        return measure(url, depth - 1)
     started = read_clock()
     assert client.get(url).status_code == 200, url
     return read_clock() - started
 bases = {"draft": find_base("draft"), "review": find_base("in_review")}
-for url in sys.stdin:
-    print(measure(url.strip().format(**bases)), flush=True)
+for turn, url in enumerate(sys.stdin):
+    print(measure(url.strip().format(**bases), turn * 53 % 139), flush=True)
 """
 TEXT_COUNT = 10
 SWITCH_OFF = """

@@ -63,10 +63,11 @@ class _MaskedRows:
         build_row = self.row_factory(cursor)
 
         def build_masked_row(cells: Sequence[Any]) -> Any:
-            if suspects := self._find_suspects(cells):
-                names = [column.name for column in cursor.description]
-                for withheld in suspects:
-                    cells = [mask_column(name, cell, withheld) for name, cell in zip(names, cells, strict=True)]
+            if self._find_suspects(cells):
+                cells = list(cells)
+                for index, column in enumerate(cursor.description):
+                    for withheld in self._find_suspects([cells[index]]):
+                        cells[index] = mask_column(column.name, cells[index], withheld)
             return build_row(cells)
 
         return build_masked_row
