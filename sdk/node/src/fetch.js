@@ -33,6 +33,11 @@ function createLiveFetch(integration, gate, options) {
   const send = /** @type {typeof fetch | undefined} */ (options.fetch);
   const detector = new RetryDetector();
   let hasWarnedOfOrigin = false;
+  for (const name of Object.keys(options)) {
+    if (name !== "baseUrl" && /^base_?url$/i.test(name)) {
+      integration.warn(`${gate.name}: the option ${name} has no effect. Did you mean baseUrl?`);
+    }
+  }
 
   /** @param {PreparedRequest} request */
   function warnOfRetries(request) {

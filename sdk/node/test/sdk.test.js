@@ -210,3 +210,12 @@ test("the version is that of the package, also when it is installed from git", (
     assert.equal(JSON.parse(readFileSync(new URL(file, import.meta.url))).version, VERSION);
   }
 });
+
+test("a misspelled baseUrl is named, because the call would go to the real provider", async (context) => {
+  const warn = context.mock.method(console, "warn", () => {});
+  const integration = await new OfflineRegistry({ shop: { contracts: { api: {} } } }).integration("shop");
+  integration.http("api", { baseUrl: "http://127.0.0.1" });
+  integration.http("api", { baseURL: "http://127.0.0.1" });
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(warn.mock.calls[0].arguments[0], /baseURL has no effect/);
+});
