@@ -18,7 +18,7 @@ from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
-from registry.models import Environment, Integration, Person, Review, Role, SignOff
+from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
@@ -175,6 +175,9 @@ def _sign(
 def _describe_approval(last_sign_off: SignOff) -> str:
     held_slugs = [slug for slug, summary in last_sign_off.saw.get("served", {}).items() if summary["is_held"]]
     if not held_slugs:
+        promotions = PendingPromotion.objects.filter(revision=last_sign_off.review.revision_id)
+        if waiting_names := sorted(promotions.values_list("environment__name", flat=True)):
+            return f"is approved. It is not yet served in {', '.join(waiting_names)}."
         return "is approved and served from now on."
     names = Environment.objects.filter(slug__in=held_slugs).values_list("name", flat=True)
     verb = "stays" if len(names) == 1 else "stay"

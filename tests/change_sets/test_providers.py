@@ -64,6 +64,8 @@ def test_the_team_sees_a_disagreement_and_proposes_a_set(shop, ann, cora, paul, 
     assert "240 requests a minute are expected. The limit is 5,000 for all together." in page
     assert "GET /cards/{name} 1 record shop" in page
     [api] = providers.load_apis("payment-service").apis
+    assert set(api.all_names) == {use.contract.name for use in api.uses}
+    assert ", ".join(api.all_names) in page
     [fact] = [fact for fact in api.facts if fact.is_disputed]
     fields = {"api": API, "path": URL, "variant": fact.variants[1].key}
     assert browse(cora).post(f"{PAGE}apis/change/", fields).status_code == 403

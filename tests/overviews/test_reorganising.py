@@ -5,6 +5,7 @@ import pytest
 from registry.access import permissions
 from registry.models import (
     AccessPolicy,
+    Environment,
     Event,
     Integration,
     Membership,
@@ -212,3 +213,19 @@ def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
     page = text(browse(ann).get("/systems/payment-service/"))
     assert approved.name in page
     assert "In review" not in page
+
+
+def test_no_restart_is_advised_after_the_author_has_left(review, ada, ann, bea, zoe, sign):
+    sign(review, "author")
+    reorganise(ada, MERGE)
+    [(_, obstacle)] = reorganise(ada, LEAVE | {"subject": "ann"}).reviews
+    assert "withdraw it" in obstacle and "restart" not in obstacle
+
+
+def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, sign):
+    staging = catalog.environments["staging"]
+    Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
+    sign(review, "author", "consumer_lead", "provider_lead", "platform")
+    form = {"review": review.pk, "seen": review.content_hash, "password": zoe.username}
+    page = browse(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
+    assert "It is not yet served in Production." in text(page)

@@ -114,6 +114,11 @@ class Api:
         return max(dict.fromkeys(names), key=names.count)
 
     @property
+    def all_names(self) -> list[str]:
+        """Each record names the API itself."""
+        return list(dict.fromkeys([self.name, *(use.contract.name or "" for use in self.uses)]))
+
+    @property
     def users(self) -> list[Use]:
         return list({use.slug: use for use in self.uses}.values())
 

@@ -13,6 +13,7 @@ from registry.services.signers import list_signers
 
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200
+AUTHOR_HAS_LEFT = "Its author has left. An architect can withdraw it and submit it again."
 PEOPLE_EVENTS = (
     "person.changed",
     "person.invited",
@@ -29,11 +30,14 @@ def find(review: Review) -> str:
     sentences = []
     for shortage in coverage.assess(review, list_signers(review, review.minimums)).shortages:
         if Role.AUTHOR in shortage.roles:
-            return "Its author has left without signing. An architect can withdraw it and submit it again."
+            return AUTHOR_HAS_LEFT
         roles = " and ".join(role.label.lower() for role in shortage.roles)
         teams = f" for {', '.join(shortage.teams)}" if shortage.teams else ""
         sentences.append(f"Too few people can sign as {roles}{teams}.")
-    if sentences:
+    if sentences and not review.submitted_by.is_active:
+        # A restarted review would need the author's signature again.
+        sentences.append(AUTHOR_HAS_LEFT)
+    elif sentences:
         sentences.append("An administrator can restart it with today's teams, or add someone who can sign.")
     return " ".join(sentences)
 
