@@ -2,6 +2,7 @@
 
 import json
 from collections import Counter
+from datetime import datetime
 from typing import Any
 
 from django.http import HttpResponse
@@ -110,7 +111,7 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         for minute in last_hour:
             sums.update({counter: getattr(minute, counter) for counter in COUNTERS})
         if sums or name in breakers:
-            action_result = effects.describe_result(selected.release, last_hour)
+            action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
             contracts.append((name, breakers.get(name, []), list(sums.items()), action_result))
     return {
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
@@ -118,6 +119,12 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
         "contracts": contracts,
     }
+
+
+def _find_opening(breakers: list[board.Breaker]) -> float:
+    """Return the Unix time since which one of them has been open, or 0."""
+    times = [datetime.fromisoformat(breaker.opened_at).timestamp() for breaker in breakers if breaker.is_open]
+    return min(times, default=0)
 
 
 def _build_alert_context(integration: Integration, selected: EnvironmentStatus | None) -> dict[str, Any]:

@@ -25,7 +25,7 @@ from registry.delivery.overrides import apply_patch, merge_patches
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Release
 from registry.models.monitoring import minutes as reported_minutes
-from registry.services.live import overrides, releases
+from registry.services.live import board, overrides, releases
 from registry.services.monitoring import effects
 from registry.support.errors import DomainError
 
@@ -127,12 +127,17 @@ def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], ac
 
     contract = request.GET.get("contract", "")
     minutes_by_contract = reported_minutes.load(integration.pk, environment.pk)
+    breakers = board.load_breakers(integration, environment)
     sentences = [explain_missing_instances(integration, environment)]
     for name in names:
-        rates = effects.measure_rates(minutes_by_contract.get(name, []))
+        minutes = minutes_by_contract.get(name, [])
         if len(names) > 1:
             sentences.append(f"{name}:")
-        sentences.append(rates.retry_effect if "retry" in parts else rates.breaker_effect)
+        if "retry" in parts:
+            sentences.append(effects.describe_stopping_retries(minutes))
+        else:
+            is_open = name in breakers and all(breaker.is_open for breaker in breakers[name])
+            sentences.append(effects.describe_opening(minutes, is_open_everywhere=is_open))
     duration = "For 1 hour, unless someone ends the override. Then the design is served again."
     page = {
         "title": f"{action} in {environment.name}",

@@ -93,20 +93,20 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if caller.is_forced_open:
         return
     reading = caller.reading
-    rates = effects.measure_rates(caller.minutes)
 
     def offer(label: str, page: str, effect: str) -> Action:
         return Action(label, build_url(page, caller, contract=reading.contract), effect, caller)
 
     policies = (caller.settings, *caller.settings.get("operations", ()))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
-        yield offer("Stop retries", "stop-retries", rates.retry_effect)
+        yield offer("Stop retries", "stop-retries", effects.describe_stopping_retries(caller.minutes))
     if reading.cause == "cut_off":
         effect = "A longer one only helps if the provider still answers. A shorter one frees the callers sooner."
         yield offer("Change the timeout", "override-new", effect)
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher one sends the rejected calls to the provider.")
-    yield offer("Open the breaker", "open-breaker", rates.breaker_effect)
+    effect = effects.describe_opening(caller.minutes, is_open_everywhere=0 < reading.open_breakers == reading.breakers)
+    yield offer("Open the breaker", "open-breaker", effect)
 
 
 def _hits_own_limit(caller: Caller) -> bool:
@@ -120,8 +120,10 @@ def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
     effect = "The approved settings apply again."
     if caller.is_forced_open:
         effect = "Calls are sent to the provider again, with the approved settings."
-    # The start of the failures is only known to the minute.
+    # The start of the failures is only known to the minute, unless a breaker opened.
     began_before = release.released_at < outage.since + timedelta(minutes=1)
+    if 0 < caller.opened_s < release.released_at.timestamp():
+        began_before = False
     may_be_cause = caller.is_forced_open or began_before or _hits_own_limit(caller)
     url = reverse("override", args=[caller.integration.slug, release.override_id])
     yield Action("End override", url, effect, caller, comes_first=may_be_cause)

@@ -113,6 +113,10 @@ class Breaker:
     opened_at: str = ""
     """Like `since`, but a failed trial doesn't start it anew."""
 
+    @property
+    def is_open(self) -> bool:
+        return self.state in ("open", "half_open", "forced_open")
+
 
 def to_served(release: Release | None) -> ServedRelease | None:
     """Return a release in the form that instances are compared with."""

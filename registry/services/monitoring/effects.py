@@ -1,83 +1,85 @@
 """What an action in an outage will do to the calls that SDKs report, and what it did."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
 from registry.design.quantities.plurals import format_count
 from registry.models import Release
 from registry.models.live.instances import REPORT_EVERY_SECONDS
-from registry.telemetry.current import FEW_CALLS, WINDOW_S
-from registry.telemetry.reported import Minute, read_minutes
+from registry.telemetry.current import WINDOW_S
+from registry.telemetry.reported import Minute, find_failing_since, read_minutes
 
 ACTIONS = (Release.Kind.OVERRIDDEN, Release.Kind.OVERRIDE_ENDED, Release.Kind.ROLLED_BACK)
 COMPARED_FOR = timedelta(hours=1)
 
 
-@dataclass(slots=True)
-class Rates:
-    """The latest calls, in a minute."""
-
-    calls: float = 0
-    successes: float = 0
-    retries: float = 0
-
-    @property
-    def breaker_effect(self) -> str:
-        if not self.calls:
-            return "All calls will fail at once, also those that would succeed."
-        if not self.successes:
-            return "No call succeeds now. All will fail at once, even after the provider has recovered."
-        if self.successes < 2:
-            return "The few calls that succeed now will fail too."
-        return f"The {self.successes:,.0f} calls a minute that succeed now will fail too."
-
-    @property
-    def retry_effect(self) -> str:
-        relief = "Each call makes one attempt."
-        if round(self.retries):
-            relief = f"The provider is spared {format_count(round(self.retries), 'request')} a minute."
-        return f"{relief} Calls that need a retry will fail."
+def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> str:
+    """A breaker's state is newer than a minute's sum, which may have successes from before it opened."""
+    effect = "All calls will fail at once, even when the provider works."
+    if is_open_everywhere:
+        return f"{effect} Every instance last reported its breaker as open already."
+    if newest := _find_newest(minutes):
+        return f"{effect} Of {_describe_calls(newest)}, {newest.attempted - newest.failed:,} succeeded."
+    return effect
 
 
-def measure_rates(minutes: Sequence[Minute]) -> Rates:
-    """The outcomes are those of the newest calls, because an action may have changed them."""
-    now_s = timezone.now().timestamp()
-    recent = [minute for minute in minutes if minute.attempted and minute.starts_s > now_s - WINDOW_S]
-    if not recent:
-        return Rates()
-    calls = successes = retries = 0
-    for minute in recent[:2]:
-        if calls < FEW_CALLS:
-            calls += minute.attempted
-            successes += minute.attempted - minute.failed
-            retries += minute.retries
-    load = _measure_load(recent, now_s)
-    return Rates(load, load * successes / calls, load * retries / calls)
+def describe_stopping_retries(minutes: Sequence[Minute]) -> str:
+    effect = "Each call makes one attempt. Calls that need a retry will fail."
+    if newest := _find_newest(minutes):
+        requests = format_count(newest.retries, "request")
+        return f"{effect} For {_describe_calls(newest)}, that would have spared the provider {requests}."
+    return effect
 
 
-def _measure_load(minutes: Sequence[Minute], now_s: float) -> float:
-    """Use the last minute with calls that is over, and the quiet ones after it."""
-    for minute in minutes:
-        if whole_minutes := max((now_s - minute.starts_s) // 60, 0):
-            return minute.attempted / whole_minutes
-    return minutes[0].attempted
+def _find_newest(minutes: Sequence[Minute]) -> Minute | None:
+    """Earlier minutes aren't added, because the provider may have failed or recovered since."""
+    start_s = timezone.now().timestamp() - WINDOW_S
+    return next((minute for minute in minutes if minute.attempted and minute.starts_s > start_s), None)
 
 
-def describe_result(release: Release | None, minutes: Sequence[Minute]) -> str:
-    """Compare the calls before and since a recent action. Minutes that may have calls of both count for neither."""
+def _describe_calls(newest: Minute) -> str:
+    return f"the {format_count(newest.attempted, 'call')} reported since {_format_time(newest.starts_s)} UTC"
+
+
+def _format_time(at_s: float) -> str:
+    return f"{datetime.fromtimestamp(at_s, UTC):%H:%M:%S}"
+
+
+def describe_result(release: Release | None, minutes: Sequence[Minute], opened_s: float) -> str:
+    """Compare the calls before and since a recent action. Minutes that may have calls of both count for neither.
+
+    `opened_s` is since when a breaker has been open, or 0.
+    """
     if not minutes or not release or release.kind not in ACTIONS or release.released_at < timezone.now() - COMPARED_FOR:
         return ""
     at_s = release.released_at.timestamp()
     before = [minute for minute in minutes if at_s - 120 < minute.starts_s <= at_s - 60]
     since = [minute for minute in minutes if minute.starts_s >= at_s + REPORT_EVERY_SECONDS]
-    sentences = [f"{release.get_kind_display()} at {release.released_at:%H:%M} UTC."]
-    if before:
-        sentences.append(f"The minute before: {read_minutes(before).sentence}.")
+    sentences = [f"{release.get_kind_display()} at {_format_time(at_s)} UTC."]
+    if 0 < opened_s < at_s:
+        sentences.append(f"A breaker had been open since {_format_time(opened_s)}.")
+    if at_s - 120 < find_failing_since(minutes) <= at_s:
+        sentences.append("Before: no whole minute of the outage to compare with.")
+    elif before:
+        sentences.append(f"In the minute to {_format_time(before[0].starts_s + 60)}: {read_minutes(before).sentence}.")
     if since:
         sentences.append(f"Since: {read_minutes(since).sentence}.")
+        sentences.append(_compare_requests(before, since))
     else:
         sentences.append("Since: no figure yet.")
-    return " ".join(sentences)
+    return " ".join(sentences).strip()
+
+
+def _compare_requests(before: Sequence[Minute], since: Sequence[Minute]) -> str:
+    """The periods differ in length, so the requests are given for the same number of calls."""
+    figures = []
+    for period, minutes in (("before", before), ("since", since)):
+        if attempted := sum(minute.attempted for minute in minutes):
+            retries = 100 * sum(minute.retries for minute in minutes) / attempted
+            requests = retries + 100 * sum(minute.calls for minute in minutes) / attempted
+            figures.append(f"{requests:.0f} {period} (retries: {retries:.0f})")
+    if not figures:
+        return ""
+    return f"Requests to the provider per 100 calls: {', '.join(figures)}."

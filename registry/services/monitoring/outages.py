@@ -60,10 +60,12 @@ class Caller:
     """These two are unsaved if the catalog doesn't have them."""
     release: Release | None = None
     minutes: list[reported.Minute] = field(default_factory=list)
+    opened_s: float = 0
+    """Since when one of its breakers has been open, or 0."""
 
     @property
     def action_result(self) -> str:
-        return effects.describe_result(self.release, self.minutes)
+        return effects.describe_result(self.release, self.minutes, self.opened_s)
 
     @cached_property
     def settings(self) -> dict[str, Any]:
@@ -249,6 +251,8 @@ def _add_minutes(callers: list[Caller]) -> None:
     for caller in callers:
         reading = caller.reading
         caller.minutes = minutes_by_place[caller.integration.pk, caller.environment.pk].get(reading.contract, [])
+        if reading.source == SDK and reading.open_breakers:
+            caller.opened_s = reading.failing_since_s
         if reading.source != SDK or not reading.has_many_failures:
             continue
         since_s = reported.find_failing_since(caller.minutes)

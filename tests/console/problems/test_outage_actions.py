@@ -55,15 +55,44 @@ def list_actions(person):
     return [action.label for action in card.actions]
 
 
-@pytest.mark.parametrize("minutes", [2, 2.5])
-def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes):
+@pytest.mark.parametrize(("minutes", "reports"), [(2, 1), (2.5, 2)])
+def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes, reports):
     service.run(2, good=240)
     service.run(minutes, good=166, bad=74, retries=90)
     browser = browse(oncall)
+    calls = f"the {120 * reports} calls reported since {service.now:%H:%M}:00 UTC"
     for url in (OVERVIEW, LIVE, "/problems/", f"{LIVE}open-breaker/"):
-        assert "The 166 calls a minute that succeed now will fail too." in text(browser.get(url))
-    assert "spared 90 requests a minute" in text(browser.get(f"{LIVE}stop-retries/"))
+        assert f"Of {calls}, {83 * reports} succeeded." in text(browser.get(url))
+    assert f"spared the provider {45 * reports} requests" in text(browser.get(f"{LIVE}stop-retries/"))
     assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
+
+
+def test_successes_are_those_of_the_newest_reports(service, oncall):
+    service.run(2, good=90)
+    service.run(0.5, "open", bad=20, rejected=70)
+    browser = browse(oncall)
+    for url in ("/problems/", f"{LIVE}open-breaker/"):
+        page = text(browser.get(url))
+        assert "its breaker as open already" in page and "succeed" not in page
+    service.run(1, "open", rejected=90)
+    service.run(0.5, good=90)
+    page = text(browser.get(f"{LIVE}open-breaker/"))
+    assert f"Of the 45 calls reported since {service.now:%H:%M}:00 UTC, 45 succeeded." in page
+
+
+def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
+    service.run(2, good=100)
+    opened_at = service.now
+    service.run(0.5, "open", bad=20, rejected=80, retries=40)
+    service.now += timedelta(seconds=24)
+    browser = browse(oncall)
+    browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
+    service.run(2, "open", bad=4, rejected=96)
+    for url in ("/problems/", LIVE):
+        page = text(browser.get(url))
+        assert f"A breaker had been open since {opened_at:%H:%M:%S}. Before: no whole minute" in page
+        assert "per 100 calls: 80 before (retries: 20), 4 since (retries: 0)." in page
+    assert list_actions(oncall) == ["Open the breaker", "End override"]
 
 
 @pytest.mark.parametrize("minutes", [3, 3.5])
@@ -72,15 +101,16 @@ def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     browser = browse(oncall)
     assert f"limits caused {220 * minutes:.0f} of the {240 * minutes:.0f} failures" in text(browser.get(OVERVIEW))
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
+    before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."
     assert "Since: no figure yet." in text(browser.get(OVERVIEW))
     service.run(2, good=166, bad=74)
     overview = text(browser.get(OVERVIEW))
-    assert "The minute before: 100 % of 240 calls failed. Since: 31 % of" in overview
+    assert f"{before} Since: 31 % of" in overview
     assert "Retry handler no retries" in overview
     assert list_actions(oncall) == ["Open the breaker", "End override"]
     service.run(2, good=240)
     live_page = text(browser.get(LIVE))
-    assert "fail in Production" not in live_page and "The minute before: 100 %" in live_page
+    assert "fail in Production" not in live_page and before in live_page
 
 
 @pytest.mark.parametrize(
