@@ -253,9 +253,9 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
     root = failure_headers.find_root_error(masked_failure.stack)
     is_task = payload.encodings.endswith(celery_tasks.LABEL) or "Dramatiq" in failure.families
     task = (payload.type_name or failure.event_type) if is_task else ""
-    # A word that an error shares with a masked value by chance must not make it another cause.
+    # A word that a host or consumer shares with a masked value by chance must not make it another cause.
     whole_values = HiddenValues(mask.values.values)
-    key = failure_headers.compute_group_key(failure, task=task, redact=whole_values.redact)
+    key = failure_headers.compute_group_key(failure, task=task, redact=whole_values.redact, redact_parts=mask.redact)
     return DeadLetterGroup(
         source=source,
         key=key,

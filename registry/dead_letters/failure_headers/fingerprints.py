@@ -62,11 +62,14 @@ def normalize(message: str) -> str:
     return previous
 
 
-def compute_group_key(failure: Failure, *, task: str = "", redact: Callable[[str], str] = str) -> str:
+def compute_group_key(
+    failure: Failure, *, task: str = "", redact: Callable[[str], str] = str, redact_parts: Callable[[str], str] = str
+) -> str:
     """Return the same key for failures with the same cause.
 
     A cause is the root exception with the application's first frames, or without those the normalized message.
     Consumers, hosts, statuses and error codes keep causes apart. `redact` removes values that the source masks.
+    `redact_parts` also removes their parts. It only applies to the message, where normalizing has left such a part.
     """
     root = find_root_error(failure.stack)
     message = root.message or failure.message
@@ -77,6 +80,10 @@ def compute_group_key(failure: Failure, *, task: str = "", redact: Callable[[str
         details = sorted(codes | set(_STATUS.findall(texts)))
     else:
         details = [_PLACEHOLDER.sub("<>", redact(normalize(message)))]
+        message = message[:MAX_COMPARED_LENGTH]
+        # Errors that are masked as a whole would otherwise all be one cause.
+        if redact_parts(details[0]) != details[0] and redact_parts(message) != redact(message):
+            details = [_PLACEHOLDER.sub("<>", normalize(redact_parts(message)))]
     failed_in = task + redact(failure.failed_in)
     error_name = error_class or normalize(failure.reason)
     content = "\0".join((error_name, failed_in, *root.frames, *details, *_list_hosts(texts)))

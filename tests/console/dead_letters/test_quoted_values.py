@@ -11,7 +11,7 @@ from django.test import Client
 from django.urls import reverse
 
 from registry.brokers import BrokerMessage
-from registry.dead_letters import actions, edits, sources
+from registry.dead_letters import actions, causes, edits, sources
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import masking, payloads
 from registry.dead_letters.content.masking import HIDDEN
@@ -243,3 +243,15 @@ def test_the_value_of_a_masked_header_is_hidden_in_errors_and_the_body() -> None
     )
     displayed = masking.mask_payload(payload, ["x-user"])
     assert (json.loads(displayed.body), displayed.headers[1].value) == ({"by": HIDDEN, "seen": HIDDEN}, f"No {HIDDEN}")
+
+
+def test_regrouping_merges_errors_that_quote_parts_of_values(source: DeadLetterSource, paul: Person) -> None:
+    for name in ("pat.example", "sam", "kim.other42", "robin"):
+        body = json.dumps({"customer": {"email": f"{name}@example.org"}}).encode()
+        letters.collect(source, BrokerMessage(name, body, (("error", f"ValueError: no mailbox {name} for label"),)))
+    assert len({letter.group_id for letter in source.letters.all()}) == 4
+    set_masks(source, MASKED, by=paul)
+    causes.regroup(source, by=paul)
+    refreshing.refresh_all()
+    [group] = {letter.group for letter in source.letters.all()}
+    assert group.message == f"ValueError: no mailbox {HIDDEN} for label"
