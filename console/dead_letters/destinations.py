@@ -112,6 +112,9 @@ def _try_add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str
         return None
     fields = form.cleaned_data
     fields["topic_kind"] = fields.get("topic_kind") or places.fetch_queue_kinds(source.broker).get(fields["topic"], "")
+    if BROKERS[source.broker.kind].topic_kinds and not fields["topic_kind"]:
+        form.add_error("topic", "No queue of this name was found. Check the name, or choose a kind to add it anyway.")
+        return None
     try:
         return destinations.add(source, **fields, by=by).topic
     except Invalid as error:

@@ -65,6 +65,23 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     assert [(message["message-id"], message["body"]) for message in stream.messages()] == [("evt-7", '{"order": 7}')]
 
 
+def test_the_plan_follows_the_typed_limit(
+    live_server: Any, context: BrowserContext, source: DeadLetterSource, stream: Stream, ops: Person
+) -> None:
+    ops.groups.add(landscape.get_group("on-call"))
+    for _ in range(3):
+        letters.create_letter(source)
+    page = context.new_page()
+    sign_in(page, live_server.url, ops)
+    page.goto(live_server.url + reverse("redrive-new", args=[source.pk], query={"to:none": stream.name}))
+    for limit, count in (("2", 2), ("", 3), ("2", 2)):
+        page.get_by_label("Only the oldest").fill(limit)
+        expect(page.get_by_role("heading", level=1)).to_have_text(f"Redrive {count} messages")
+    page.get_by_role("button", name="Redrive").click()
+    expect(page.get_by_text("Collecting messages")).to_be_visible()
+    assert RedriveJob.objects.get().selector["limit"] == 2
+
+
 def test_error_message_survives_auto_refresh(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ops: Person
 ) -> None:

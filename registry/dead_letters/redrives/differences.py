@@ -19,7 +19,7 @@ MAX_NAME_LENGTH = 100
 def describe_common_differences(source: DeadLetterSource) -> tuple[str, ...]:
     """Return what differs in every message of this source."""
     return (
-        "Headers about the failure are removed.",
+        "Failure headers of brokers and known libraries are removed. Your own, such as “error”, stay unless mapped.",
         *BROKERS[source.broker.kind].list_common_differences(source.topic_kind),
     )
 

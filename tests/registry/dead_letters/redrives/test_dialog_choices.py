@@ -3,8 +3,9 @@
 import pytest
 from django.urls import reverse
 
+from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import gathering, jobs
-from registry.models import DeadLetterSource, RedriveJob
+from registry.models import Broker, DeadLetterSource, RedriveJob
 from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.registry.dead_letters.brokers.on_call import open_dialog, open_retry, submit
@@ -50,3 +51,22 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     for page in (open_retry(browser), browser.get(reverse("letters", args=[source.pk]), {"state": "retrying"})):
         assert letter.wire_id in text(page) and '"order": "A-17"' in text(page) and "kim@" not in text(page)
     assert "A-17" not in text(open_retry(browse(mallory)))
+
+
+def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on_call):
+    letters.create_letter(source, headers=(("error", "No price"), ("original_queue", stream.name)))
+    browser = browse(ops_on_call)
+    dialog = open_dialog(browser, **{"to:none": stream.name})
+    assert "teams to name it under Header mapping" in text(dialog)
+    assert "such as “error”, stay unless mapped" in text(dialog)
+    submit(browser, dialog, "retry", act="send")
+    redriving.drive(RedriveJob.objects.get())
+    assert [message["error"] for message in stream.messages()] == ["No price"]
+
+
+def test_a_mistyped_queue_is_a_problem_of_its_name(source, ada, monkeypatch):
+    Broker.objects.update(kind="rabbitmq")
+    monkeypatch.setattr(places, "fetch_queue_kinds", lambda broker: {"orders": "quorum"})
+    page = browse(ada).post(reverse("source-destinations", args=[source.pk]), {"topic": "ordres"})
+    assert "No queue of this name was found" in text(page)
+    assert list(page.context["form"].errors) == ["topic"]
