@@ -149,11 +149,12 @@ class Registry(forks.ForkAware):
         if not hosts.is_loading_in_uwsgi_master():
             self.caught_up_process_id = os.getpid()
 
-    def close(self, *, wait_s: float = 3.0) -> None:
-        """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones.
+    def close(self) -> None:
+        """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones."""
+        self.close_within(exits.LAST_REPORT_S + 1)
 
-        `wait_s` limits the whole wait, for the report and for the threads.
-        """
+    def close_within(self, wait_s: float) -> None:
+        """Like `close`, but wait at most this long for the report and for the threads."""
         forks.reset_if_forked()
         ends_at = time.monotonic() + wait_s
         self._stop_threads()
