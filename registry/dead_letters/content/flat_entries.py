@@ -25,8 +25,8 @@ def list_fields(source: DeadLetterSource, payload: PlainPayload) -> list[tuple[s
         return []
 
 
-def list_failure_names(source: DeadLetterSource, payload: PlainPayload) -> list[str]:
-    names = [name for name, _ in list_fields(source, payload)]
+def list_failure_names(source: DeadLetterSource, fields: list[tuple[str, str]]) -> list[str]:
+    names = [name for name, _ in fields]
     mapped_names = {path.removeprefix("$.") for path in source.unsent_headers if path}
     added_names = mapped_names.union(_list_appended(names))
     if added_names.issuperset(names):
@@ -36,11 +36,12 @@ def list_failure_names(source: DeadLetterSource, payload: PlainPayload) -> list[
 
 def remove_failure(source: DeadLetterSource, payload: PlainPayload) -> bytes:
     """Return the body without the fields about the failure."""
-    failure_names = set(list_failure_names(source, payload))
+    fields = list_fields(source, payload)
+    failure_names = set(list_failure_names(source, fields))
     if not failure_names:
         return payload.body
     members = []
-    for name, json_text in list_fields(source, payload):
+    for name, json_text in fields:
         if name not in failure_names:
             members.append(f"{json.dumps(name)}: {json_text}")
     return ("{" + ", ".join(members) + "}").encode()

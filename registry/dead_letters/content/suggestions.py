@@ -36,7 +36,7 @@ def _list_candidates(source: DeadLetterSource, payload: PlainPayload) -> Iterato
         yield "original_message_field", location.path
         yield "is_original_base64", location.is_base64
         names += [path for path in paths if not path.startswith(f"{location.path}.")]
-    elif failure_names := flat_entries.list_failure_names(source, payload):
+    elif failure_names := flat_entries.list_failure_names(source, flat_entries.list_fields(source, payload)):
         names += failure_names
     elif not ERROR_MEANINGS.isdisjoint(map(find_meaning, paths)):
         # Among the message's own fields, a key or a time is the message's own too.

@@ -50,13 +50,14 @@ def describe_differences(source: DeadLetterSource, payload: PlainPayload, origin
 
 
 def _list_field_changes(source: DeadLetterSource, payload: PlainPayload) -> Iterator[Difference]:
-    names = [name for name, _ in flat_entries.list_fields(source, payload)]
+    fields = flat_entries.list_fields(source, payload)
+    names = [name for name, _ in fields]
     original_name = source.original_message_field.removeprefix("$.").partition(".")[0]
     if original_name in names:
         yield Difference("Only the content of {name} is sent, and not under that name.", original_name)
         removed_names = [name for name in names if name != original_name]
     else:
-        removed_names = flat_entries.list_failure_names(source, payload)
+        removed_names = flat_entries.list_failure_names(source, fields)
     for name in removed_names:
         yield Difference("The field {name} is removed.", name)
 
