@@ -8,9 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Any, Literal, get_args, get_origin
-
-from pydantic.fields import FieldInfo
+from typing import Any
 
 from registry.design import secret_text
 from registry.design.fields.specs import get_spec
@@ -253,10 +251,6 @@ def _build_line(part: Part, name: str, anchor: str, text: str) -> Line:
     if spec.choices:
         return Line(label, anchor, labels.format_choice(text), also=text)
     return Line(label, anchor, text[:MAX_LINE_LENGTH])
-
-
-def _is_choice(info: FieldInfo) -> bool:
-    return any(get_origin(annotation) is Literal for annotation in (info.annotation, *get_args(info.annotation)))
 
 
 def _build_title(part: Part) -> str:

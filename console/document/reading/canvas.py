@@ -51,7 +51,7 @@ class Canvas:
                 offered.append(node)
             elif node.is_stated:
                 stated.append(node)
-            elif form and (not node.spec.protocols or protocol in (None, *node.spec.protocols)):
+            elif form and node.spec.applies_to(protocol):
                 offered.append(node)
         return stated, offered
 

@@ -67,9 +67,7 @@ class Drawing:
 
     @property
     def fits_protocol(self) -> bool:
-        if not self.node.spec.protocols:
-            return True
-        return self.protocol in (None, *self.node.spec.protocols)
+        return self.node.spec.applies_to(self.protocol)
 
     @property
     def is_row(self) -> bool:

@@ -62,6 +62,9 @@ class Spec:
         """Whether its control fits in a table's cell or a compact grid."""
         return self.kind not in ("group", "items", "code")
 
+    def applies_to(self, protocol: str | None) -> bool:
+        return not self.protocols or protocol in (None, *self.protocols)
+
     def format_value(self, stored: Any, names_by_slug: Mapping[str, str] | None = None) -> str:
         """Return a value in words and with its unit, or "" if it isn't stated."""
         if stored is None:

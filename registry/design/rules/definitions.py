@@ -34,7 +34,7 @@ def check_definition_foreign(scope: Scope[Definition]) -> RuleResults:
     """
     protocol = scope.contract.protocol
     for spec in get_specs(Definition):
-        if spec.protocols and protocol not in (None, *spec.protocols) and getattr(scope.part, spec.name):
+        if not spec.applies_to(protocol) and getattr(scope.part, spec.name):
             yield (
                 spec.name,
                 f"Belongs to {spec.protocols[0]}, but the protocol is {protocol}.",
