@@ -105,7 +105,7 @@ def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
         above, below = limit + 1, limit - (alert.condition == "below")
     if alert.condition == "above":
         return above, below
-    return below, (above if signal.is_measured else limit)
+    return below, (above if signal.is_measured or alert.is_histogram else limit)
 
 
 def _build_series_labels(alert: Alert) -> dict[str, str]:

@@ -73,6 +73,13 @@ def test_rule_tests_pass_if_two_integrations_use_one_metric(tmp_path: Path, kind
 
 
 @pytest.mark.long("telemetry")
+def test_rule_tests_pass_for_a_histogram_below_its_threshold(tmp_path):
+    metric = {"name": "queue_seconds", "type": "histogram", "condition": "below", "threshold": "5"}
+    write([build_subject(monitoring={"metrics": [metric]})], tmp_path)
+    assert_tools_accept(tmp_path)
+
+
+@pytest.mark.long("telemetry")
 @given(
     monitoring=parts(Monitoring),
     sla=parts(ServiceLevels),
