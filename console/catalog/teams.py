@@ -16,7 +16,6 @@ from registry.models import (
     IndexedParty,
     Integration,
     Page,
-    Reorganisation,
     Review,
     System,
     Team,
@@ -52,9 +51,6 @@ def team(request: PageRequest, slug: str) -> HttpResponse:
         "team": catalog_team,
         "integrations": integrations,
         "planned": planned,
-        "mergers": Reorganisation.objects.filter(
-            kind=Reorganisation.Kind.MERGE, subject=slug, state=Reorganisation.State.DONE
-        )[:1],
         "most": MAX_USES,
         "reviews": list(Review.objects.waiting_for_team(slug)[:MAX_USES]),
         "may_manage": permissions.may_manage_catalog(get_user(request)),

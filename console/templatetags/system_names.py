@@ -9,9 +9,11 @@ from django.utils.safestring import SafeString
 
 from console.templatetags.formatting import NOT_STATED
 from registry.models import System, Team
+from registry.models.reorganisations import find_merger
 
 MARKED_SLUG = re.compile(r"<data-system>([^<]*)</data-system>")
 register = template.Library()
+register.filter(find_merger)
 
 
 @register.filter

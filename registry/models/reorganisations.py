@@ -1,9 +1,9 @@
 """Changes of who is responsible, which need no new signatures (ADR 47)."""
 
 from django.db import models
-from django.db.models import Q
+from django.db.models import Exists, OuterRef, Q
 
-from .accounts.people import Person
+from .accounts.people import Membership, Person
 from .authoring.integrations import Integration
 from .checks import set_exactly_when
 
@@ -43,6 +43,16 @@ class Reorganisation(models.Model):
                 condition=set_exactly_when("decided_at", ~Q(state="waiting")), name="reorganisation_decided_has_moment"
             ),
         )
+
+
+def select_mergers() -> models.QuerySet[Reorganisation]:
+    """Select the mergers whose old team hasn't got members again."""
+    mergers = Reorganisation.objects.filter(kind=Reorganisation.Kind.MERGE, state=Reorganisation.State.DONE)
+    return mergers.exclude(Exists(Membership.objects.filter(team__slug=OuterRef("subject"))))
+
+
+def find_merger(team_slug: str) -> Reorganisation | None:
+    return select_mergers().filter(subject=team_slug).first()
 
 
 class Handover(models.Model):

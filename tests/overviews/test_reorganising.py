@@ -229,3 +229,16 @@ def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, si
     form = {"review": review.pk, "seen": review.content_hash, "password": zoe.username}
     page = browse(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
     assert "It is not yet served in Production." in text(page)
+
+
+def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, bea):
+    reorganise(ada, MERGE)
+    browser = browse(ada)
+    move_back = MOVE | {"target": "payments"}
+    assert "(payments)" not in text(browser.get("/reorganise/"))
+    assert "was merged into billing" in text(browser.get("/reorganise/", move_back))
+    assert "was merged into Billing" in text(browser.get("/integrations/?team=payments"))
+    page = text(browser.get(f"/integrations/{review.integration.slug}/review/"))
+    assert "was merged into another team" in page and "Name a lead" not in page
+    entries.save_team(slug="payments", name="Payments", leads=[bea], by=ada)
+    assert "preview" in browser.get("/reorganise/", move_back).context

@@ -22,6 +22,7 @@ from registry.models import (
     Token,
     Webhook,
 )
+from registry.models.reorganisations import find_merger
 from registry.services.accounts import machines, people
 from registry.services.audit import events
 from registry.services.catalog import entries
@@ -209,11 +210,11 @@ Change = Move | Merger | Leaving
 def load(kind: str, subject: str, target: str, *, by: Person) -> Change:
     """Raises Invalid."""
     if kind == Reorganisation.Kind.MOVE:
-        return Move(_find(System, "subject", slug=subject), _find(Team, "target", slug=target))
+        return Move(_find(System, "subject", slug=subject), _find_receiving_team(target))
     if subject == target:
         raise Invalid([Problem("target", "both are the same", "Choose another one.")])
     if kind == Reorganisation.Kind.MERGE:
-        return Merger(_find(Team, "subject", slug=subject), _find(Team, "target", slug=target))
+        return Merger(_find(Team, "subject", slug=subject), _find_receiving_team(target))
     if subject == by.username:
         raise Invalid([Problem("subject", "you can't deactivate your own account", "Ask another administrator.")])
     leaver = _find(Person, "subject", username=subject, is_machine=False)
@@ -225,6 +226,14 @@ def _find(model: Any, field: str, **lookup: object) -> Any:
     if row is None:
         raise Invalid([Problem(field, f"there is no such {model._meta.verbose_name}", "Choose one of the list.")])
     return row
+
+
+def _find_receiving_team(slug: str) -> Team:
+    team: Team = _find(Team, "target", slug=slug)
+    if merger := find_merger(slug):
+        fix = "Choose another team, or give this one members first."
+        raise Invalid([Problem("target", f"this team was merged into {merger.target}", fix)])
+    return team
 
 
 def _set_team(system: System, team: Team, *, by: Person) -> None:
