@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from registry.models import OutboxMessage
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices, review_notices
 from registry.services.operations import delivery_problems
 from tests.change_sets import steps
 from tests.change_sets.test_single_path import move_url, require_header
@@ -31,9 +31,9 @@ def test_a_request_has_the_values_the_role_the_date_and_the_verdict(approved, an
 
 
 def test_a_burst_becomes_one_mail_with_the_requests_first(approved, ann, cora):
-    notices.notify_state_changed(approved, "deprecated", "Too old", by=ann)
+    integration_notices.notify_state_changed(approved, "deprecated", "Too old", by=ann)
     assert receive(cora, seconds=25) == []
-    notices.send_reminder(approved.reviews.get(), [cora])
+    review_notices.send_reminder(approved.reviews.get(), [cora])
     assert receive(cora, seconds=10) == []
     [mail] = receive(cora, seconds=30)
     assert mail.subject == "2 notifications of different kinds, including “Still to sign: Orders to payments 0.1”"
@@ -44,7 +44,7 @@ def test_a_burst_becomes_one_mail_with_the_requests_first(approved, ann, cora):
 def test_an_endless_burst_is_sent_after_five_minutes(approved, cora):
     mails = []
     for _ in range(20):
-        notices.send_reminder(approved.reviews.get(), [cora])
+        review_notices.send_reminder(approved.reviews.get(), [cora])
         mails += receive(cora, seconds=15)
     assert len(mails) == 1
 
@@ -53,8 +53,8 @@ def test_an_endless_burst_is_sent_after_five_minutes(approved, cora):
 def test_each_person_chooses_when_news_comes(approved, ann, cora, choice, mail_count):
     browse(cora).post("/account/mail/", {"wants_mail": "on", "news_mail": choice})
     for reason in ("Too old", "Too slow"):
-        notices.notify_state_changed(approved, "deprecated", reason, by=ann)
-    notices.send_reminder(approved.reviews.get(), [cora])
+        integration_notices.notify_state_changed(approved, "deprecated", reason, by=ann)
+    review_notices.send_reminder(approved.reviews.get(), [cora])
     daily_mails = OutboxMessage.objects.filter(payload__batch="daily")
     daily_mails.update(created_at=approved.created_at - timedelta(hours=20))
     assert {mail.next_attempt_at.hour for mail in daily_mails} <= {6}

@@ -10,7 +10,7 @@ from registry.design.record.findings import Problem
 from registry.models import Delegation, Person
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import administration_notices
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
@@ -56,7 +56,7 @@ def delegate(
         announced_at=now if starts_now else None,
     )
     events.record("delegation.given", by=by, subject=f"person/{by.username}", data=_build_event_data(delegation))
-    notices.notify_delegated(delegation, has_started=starts_now)
+    administration_notices.notify_delegated(delegation, has_started=starts_now)
     return delegation
 
 
@@ -71,7 +71,7 @@ def announce_started(*, now: datetime | None = None) -> int:
     for delegation in delegations:
         delegation.announced_at = now
         delegation.save(update_fields=("announced_at",))
-        notices.notify_delegated(delegation, has_started=True)
+        administration_notices.notify_delegated(delegation, has_started=True)
     return len(delegations)
 
 

@@ -17,7 +17,7 @@ from registry.models import Membership, Person, Team
 from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
@@ -182,7 +182,7 @@ def grant(person: Person, access: Access) -> Access:
     )
     after = get_access(person)
     if after != before:
-        notices.notify_new_signers([person])
+        review_notices.notify_new_signers([person])
     return after
 
 

@@ -21,7 +21,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import description_updates, uploads
 from registry.services.authoring.description_updates import Selection
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import Validator, truncate
 from registry.support import sealing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
@@ -160,7 +160,7 @@ def _finish(source: FollowedSource, outcome: str, detail: str) -> None:
         outcome=outcome, detail=source.detail, read_at=source.read_at
     )
     if exists and should_notify:
-        notices.notify_source_read(source)
+        integration_notices.notify_source_read(source)
 
 
 def _validate_source(url: str, credential: str, schedule: str, selection: Selection) -> tuple[str, str]:

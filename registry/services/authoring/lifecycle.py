@@ -14,7 +14,7 @@ from registry.models import InstanceReport, Integration, Person
 from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.authoring import review_dates
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
@@ -83,7 +83,7 @@ def deprecate(integration: Integration, *, by: Person, reason: str = "", ends_on
     else:
         _set_state(locked_integration, Integration.State.DEPRECATED, event_data, by=by)
     ending = f"It ends on {ends_on:%d %B %Y}." if ends_on else ""
-    notices.notify_state_changed(locked_integration, "deprecated", f"{reason}\n\n{ending}".strip(), by=by)
+    integration_notices.notify_state_changed(locked_integration, "deprecated", f"{reason}\n\n{ending}".strip(), by=by)
     return locked_integration
 
 
@@ -95,7 +95,7 @@ def remind_of_ends(*, now: datetime | None = None) -> int:
     integrations = list(due.select_for_update(skip_locked=True, no_key=True)[:MAX_REMINDERS_PER_RUN])
     for integration in integrations:
         _schedule_end_reminder(integration, today)
-        notices.notify_end_is_near(integration, today)
+        integration_notices.notify_end_is_near(integration, today)
     return len(integrations)
 
 
@@ -128,7 +128,7 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
     locked_integration.retirement_reason = reason
     _save_request(locked_integration)
     events.record_change("integration.retirement_requested", locked_integration, {"reason": reason}, by=by)
-    notices.notify_retirement_requested(locked_integration)
+    integration_notices.notify_retirement_requested(locked_integration)
     return locked_integration
 
 
@@ -158,7 +158,7 @@ def decline_retirement(integration: Integration, *, by: Person) -> Integration:
     events.record_change(
         "integration.retirement_declined", locked_integration, {"requested_by": requested_by.username}, by=by
     )
-    notices.notify_retirement_declined(locked_integration, requested_by, by=by)
+    integration_notices.notify_retirement_declined(locked_integration, requested_by, by=by)
     return locked_integration
 
 
@@ -184,7 +184,7 @@ def _lock_with_request(integration: Integration) -> Integration:
 def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str | bool) -> None:
     _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
     review_dates.update_due_date(integration)
-    notices.notify_state_changed(integration, "retired", reason, by=by)
+    integration_notices.notify_state_changed(integration, "retired", reason, by=by)
 
 
 def _set_state(integration: Integration, state: Integration.State, event_data: dict[str, Any], *, by: Person) -> None:

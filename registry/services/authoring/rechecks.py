@@ -13,7 +13,7 @@ from registry.models import Event, Integration, Revision
 from registry.models.live_periods import is_live
 from registry.services import compared_contracts, locks
 from registry.services.authoring import indexing, revisions
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 
 MAX_UNCHECKED = timedelta(days=1)
 CATALOG_EVENTS = (
@@ -75,7 +75,7 @@ def _announce_keyless_writes(integration: Integration, findings: dict[Revision, 
     for revision, own_findings in findings.items():
         if unsafe := [finding for finding in own_findings if finding.code == keyless_writes.CODE]:
             if not integration.are_keyless_writes_announced:
-                notices.notify_keyless_writes(revision, unsafe)
+                integration_notices.notify_keyless_writes(revision, unsafe)
             integration.are_keyless_writes_announced = True
             return
     integration.are_keyless_writes_announced = False

@@ -11,7 +11,7 @@ from registry.models import Integration, Person
 from registry.models.authoring.integrations import REVIEW_NOTICE
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict, NotAllowed
 
@@ -78,5 +78,5 @@ def announce(*, now: datetime | None = None) -> int:
         for integration in integrations:
             integration.announced_review_due_on = integration.review_due_on
             integration.save(update_fields=("announced_review_due_on",))
-            notices.notify_review_due(integration)
+            integration_notices.notify_review_due(integration)
     return len(integrations)

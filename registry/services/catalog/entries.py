@@ -33,7 +33,7 @@ from registry.models.monitoring import measurements
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 from registry.services.validation import Validator
 from registry.support.errors import NotAllowed
 
@@ -272,7 +272,7 @@ def _replace_people(
     Membership.objects.bulk_create(
         Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in new_people.items()
     )
-    notices.notify_new_signers(
+    review_notices.notify_new_signers(
         person
         for person, is_lead in new_people.items()
         if (is_lead or team.is_platform or team.is_privacy or team.is_security) and old_people.get(person) != is_lead

@@ -17,7 +17,7 @@ from registry.services.accounts import machines
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.change_sets import reading, runs
-from registry.services.notifications import notices
+from registry.services.notifications import change_set_notices
 from registry.services.review import reviews
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -107,7 +107,7 @@ def hand_over(change_set: ChangeSet, username: str, *, by: Person) -> None:
         run = runs.queue(change_set, runs.Action.PREVIEW, {key: {} for key in keys}, by=architect)
         details = {"title": change_set.title, "to": architect.username}
         events.record("change_set.handed_over", by=by, subject=f"change-set/{change_set.pk}", data=details)
-        notices.notify_change_set_proposed(change_set)
+        change_set_notices.notify_change_set_proposed(change_set)
     runs.begin(run)
 
 

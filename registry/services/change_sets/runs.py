@@ -18,7 +18,7 @@ from registry.design.change_sets.edits import Misfit
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep, Person
 from registry.services.background import queues
 from registry.services.change_sets import steps
-from registry.services.notifications import notices
+from registry.services.notifications import change_set_notices
 from registry.services.review import grouping
 from registry.support import origin
 from registry.support.errors import DomainError, Invalid
@@ -144,4 +144,4 @@ def _finish(run: ChangeSetRun) -> None:
     if run.action == Action.SUBMIT:
         grouping.announce(run.change_set, by=run.by)
     if run.action == Action.SIGN:
-        notices.close_change_set_request(run.change_set, run.by)
+        change_set_notices.close_change_set_request(run.change_set, run.by)

@@ -25,7 +25,7 @@ from registry.models import (
 )
 from registry.services import compared_contracts, locks, outbox
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import MAX_REMARK_LENGTH, clean_remark
 from registry.services.withholding import guards
 from registry.support import signing
@@ -103,7 +103,7 @@ def return_to(
     [release] = issue(revision, [environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason)
     cause = {"alert": alert} if alert else {}
     record_event("release.rolled_back", release, before, by=None if alert else by, **cause)
-    notices.notify_rolled_back(release, before, is_automatic=bool(alert))
+    integration_notices.notify_rolled_back(release, before, is_automatic=bool(alert))
     return release
 
 

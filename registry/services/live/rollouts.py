@@ -30,7 +30,7 @@ from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, DomainError
@@ -248,7 +248,7 @@ def _complete(rollout: Rollout, note: str, *, by: Person | None, at: datetime) -
 def _roll_back(rollout: Rollout, note: str, *, by: Person | None, at: datetime) -> None:
     _end(rollout, Rollout.State.ROLLED_BACK, note, by=by, at=at)
     _release(rollout, rollout.release.revision, Release.Kind.ROLLED_BACK, "release.rolled_back", at)
-    notices.notify_rollout_rolled_back(rollout)
+    integration_notices.notify_rollout_rolled_back(rollout)
 
 
 def _mark_replaced(rollout: Rollout, in_force: Release, at: datetime) -> None:

@@ -20,7 +20,7 @@ from registry.outgoing import outgoing_http
 from registry.services.audit import events, webhook_queue
 from registry.services.background import delivery_loop
 from registry.services.background.delivery_loop import Attempt, Outcome
-from registry.services.notifications import notices
+from registry.services.notifications import administration_notices
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
 
@@ -151,7 +151,7 @@ def _switch_off(webhook: Webhook) -> None:
         "why": "Its receiver answered 410 Gone.",
     }
     events.record("webhook.changed", by=None, subject=f"webhook/{webhook.pk}", data=event_data)
-    notices.notify_webhook_disabled(webhook)
+    administration_notices.notify_webhook_disabled(webhook)
 
 
 def _post(delivery: Delivery) -> outgoing_http.Response:

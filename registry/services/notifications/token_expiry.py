@@ -6,7 +6,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.models import Person, Token, filter_by_permission
-from registry.services.notifications import notices
+from registry.services.notifications import administration_notices
 
 NOTICE_PERIOD = timedelta(days=14)
 IN_USE_PERIOD = timedelta(days=30)
@@ -27,7 +27,7 @@ def announce(*, now: datetime | None = None) -> int:
     ).select_related("system", "environment", "person__owner", "created_by__owner")
     tokens = list(expiring_tokens.select_for_update(of=("self",), skip_locked=True).order_by("expires_at")[:BATCH])
     for token in tokens:
-        notices.notify_token_expires(token, _find_owners(token))
+        administration_notices.notify_token_expires(token, _find_owners(token))
     Token.objects.filter(pk__in=[token.pk for token in tokens]).update(expiry_announced_at=now)
     return len(tokens)
 

@@ -9,7 +9,7 @@ from registry.access import permissions
 from registry.models import Person, Reorganisation, filter_by_permission
 from registry.services.accounts import people
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import administration_notices
 from registry.services.review import obstacles
 from registry.support.errors import Conflict, NotAllowed
 
@@ -36,7 +36,9 @@ def start(kind: str, subject: str, target: str, *, by: Person, seen: str) -> Reo
     candidates = Person.objects.filter(
         filter_by_permission("manage_catalog") | filter_by_permission("approve_revision")
     )
-    notices.notify_reorganisation_requested(row, [person for person in candidates.distinct() if may_agree(person, row)])
+    administration_notices.notify_reorganisation_requested(
+        row, [person for person in candidates.distinct() if may_agree(person, row)]
+    )
     return row
 
 
@@ -55,7 +57,7 @@ def decline(reorganisation: Reorganisation, *, by: Person) -> None:
     row = _lock_waiting(reorganisation)
     _decide(row, State.DECLINED, by=by)
     _record("reorganisation.declined", row, {}, by=by)
-    notices.notify_reorganisation_declined(row, by=by)
+    administration_notices.notify_reorganisation_declined(row, by=by)
 
 
 def may_agree(person: Person, row: Reorganisation) -> bool:
@@ -89,7 +91,7 @@ def _finish(row: Reorganisation, change: kinds.Change, preview: previews.Preview
             for review, obstacle in preview.reviews:
                 if obstacle:
                     lines.append(f"The review of {review.integration.name} can't finish. {obstacle}")
-        notices.notify_reorganised(row, person, lines, change.page)
+        administration_notices.notify_reorganised(row, person, lines, change.page)
 
 
 def _describe(change: previews.RightChange) -> str:

@@ -7,7 +7,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Deprecation
 from registry.models import AnnouncedDeprecation, IndexedParty, Integration, Person, Revision
 from registry.services.authoring import providers
-from registry.services.notifications import notices
+from registry.services.notifications import change_set_notices
 
 MAX_VERSIONS = 10_000
 EVERY_TEAM = ""
@@ -29,7 +29,9 @@ def announce(approved: Revision, previous: Revision | None) -> None:
             _, is_new = AnnouncedDeprecation.objects.get_or_create(**subject, team_slug=team)
             if is_new:
                 members = Person.objects.filter(memberships__team__slug=team)
-                notices.notify_operation_deprecated(members, _name(contract, route), deprecation, integrations)
+                change_set_notices.notify_operation_deprecated(
+                    members, _name(contract, route), deprecation, integrations
+                )
 
 
 def _index_deprecations(record: DesignRecord) -> dict[tuple[str, str, str], tuple[Contract, Deprecation]]:

@@ -12,7 +12,7 @@ from registry.design.change_sets.summaries import Summary, summarize
 from registry.models import ChangeSet, ChangeSetEntry, Person, Review
 from registry.services.audit import events
 from registry.services.authoring import descriptions, verdicts
-from registry.services.notifications import notices, sign_requests
+from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.validation import clean_line, mask_and_advise
 
 
@@ -73,6 +73,6 @@ def announce(change_set: ChangeSet, *, by: Person) -> None:
             requests[person].append(sign_requests.Request(review, role, summaries[entry.pk], stands_out))
     requests.pop(by, None)
     for person, own_requests in requests.items():
-        notices.notify_change_set_opened(change_set, person, own_requests)
+        change_set_notices.notify_change_set_opened(change_set, person, own_requests)
     details = {"title": change_set.title, "integrations": slugs}
     events.record("change_set.submitted", by=by, subject=f"change-set/{change_set.pk}", data=details)

@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.models import Event, Review, ReviewCheck, Role
 from registry.services import coverage, locks
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 from registry.services.signers import list_signers
 
 MAX_UNCHECKED = timedelta(hours=1)
@@ -63,5 +63,5 @@ def check(key: int) -> None:
     now = timezone.now()
     obstacle = find(review)
     if obstacle and not ReviewCheck.objects.filter(review=review).exclude(obstacle="").exists():
-        notices.notify_review_stuck(review, obstacle)
+        review_notices.notify_review_stuck(review, obstacle)
     ReviewCheck.objects.update_or_create(review=review, defaults={"checked_at": now, "obstacle": obstacle})

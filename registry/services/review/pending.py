@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.models import Comment, PendingComment, Person, Revision, Thread
 from registry.services import locks
-from registry.services.notifications import notices
+from registry.services.notifications import comment_notices
 from registry.services.review import threads
 from registry.support.errors import Conflict, Invalid
 
@@ -55,7 +55,7 @@ def send(revision: Revision, *, by: Person) -> int:
         return 0
     comments = [_send_comment(locked_revision, pending, by) for pending in pending_comments]
     PendingComment.objects.filter(pk__in=[pending.pk for pending in pending_comments]).delete()
-    notices.notify_comments(revision, comments, by=by)
+    comment_notices.notify_comments(revision, comments, by=by)
     return len(comments)
 
 
@@ -68,7 +68,7 @@ def hand_back(revision: Revision) -> None:
     for pending in pending_comments.select_related("person"):
         comments_by_writer[pending.person].append(pending)
     for writer, unsent_comments in comments_by_writer.items():
-        notices.notify_comments_unsent(revision, unsent_comments, writer=writer)
+        comment_notices.notify_comments_unsent(revision, unsent_comments, writer=writer)
     if comments_by_writer:
         pending_comments.delete()
 

@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.models import SIDES, TEAM_ROLES, Integration, Nudge, Person, Review, Role, filter_by_permission
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 
 DueNudge = tuple[Review, Nudge.Kind, int]
 
@@ -45,11 +45,11 @@ def _nudge(key: int, kind: Nudge.Kind, turn: int, now: datetime) -> bool:
         return False
     missing = ", ".join(role.label.lower() for role in review.count_missing_signatures())
     if kind == Nudge.Kind.REMINDER:
-        people = notices.list_requested_signers(review)
-        notices.send_reminder(review, people)
+        people = review_notices.list_requested_signers(review)
+        review_notices.send_reminder(review, people)
     else:
         people = list(_find_escalation_recipients(review))
-        notices.send_escalation(review, people, missing)
+        review_notices.send_escalation(review, people, missing)
     data = {"round": review.round, "missing": missing, "told": sorted(person.username for person in people)}
     subject = f"integration/{integration.slug}/{review.version}"
     event_kind = "review.reminded" if kind == Nudge.Kind.REMINDER else "review.escalated"

@@ -34,7 +34,7 @@ from registry.services.authoring import descriptions, review_dates, revisions, v
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import promotions, releases, schedules
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
 from registry.services.validation import clean_text
 from registry.support import signing
@@ -125,7 +125,7 @@ def withdraw_signature(review: Review, *, by: Person, reason: str = "") -> Revie
     events.record(
         "review.signature_withdrawn", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
-    notices.notify_signature_withdrawn(locked_review, sign_offs[0], reason)
+    review_notices.notify_signature_withdrawn(locked_review, sign_offs[0], reason)
     return locked_review
 
 
@@ -139,7 +139,7 @@ def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     pending.send(revision, by=by)
     _end(locked_review, Review.State.CHANGES_REQUESTED, comment, by=by)
     _reopen(integration, revision, locked_review, "review.changes_requested", by=by)
-    notices.notify_changes_requested(locked_review)
+    review_notices.notify_changes_requested(locked_review)
     return locked_review
 
 
@@ -153,7 +153,7 @@ def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     pending.send(revision, by=by)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
-    notices.notify_review_withdrawn(locked_review)
+    review_notices.notify_review_withdrawn(locked_review)
     return locked_review
 
 
@@ -182,7 +182,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
             dispute=locked_review.dispute if is_same_verdict else "",
         )
     except Invalid:
-        notices.notify_review_withdrawn(locked_review)
+        review_notices.notify_review_withdrawn(locked_review)
         return None
 
 
@@ -213,8 +213,8 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     grouping.follow(new_round)
     event_data["before"]["requirement"], event_data["after"]["requirement"] = old_round.requirement, requirement
     events.record("review.restarted", by=by, integration=integration, subject=format_subject(revision), data=event_data)
-    notices.notify_review_restarted(old_round)
-    notices.notify_review_opened(new_round)
+    review_notices.notify_review_restarted(old_round)
+    review_notices.notify_review_opened(new_round)
     return new_round
 
 
@@ -259,9 +259,9 @@ def sign_confirmed(
     if not missing:
         _require_threads_resolved(review)
     sign_off = SignOff.objects.bulk_create(sign_offs)[0]
-    notices.close_sign_request(review, by)
+    review_notices.close_sign_request(review, by)
     if sign_off.authority_id != by.pk:
-        notices.notify_delegation_used(review, sign_off)
+        review_notices.notify_delegation_used(review, sign_off)
     Visit.objects.get_or_create(person=by, revision=revision, defaults={"review": review, "at": now})
     event_data: dict[str, Any] = {
         "role": role.value,
@@ -283,7 +283,7 @@ def sign_confirmed(
     events.record(
         "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
-    notices.notify_approved(review, held_environments=forecast.held)
+    review_notices.notify_approved(review, held_environments=forecast.held)
     pending.hand_back(revision)
     return sign_off
 
@@ -424,7 +424,7 @@ def _end(review: Review, state: Review.State, note: str, *, by: Person) -> None:
     review.ended_by = by
     review.outcome_note = note
     review.save(update_fields=("state", "ended_at", "ended_by", "outcome_note"))
-    notices.close_sign_requests(review)
+    review_notices.close_sign_requests(review)
 
 
 def _reopen(integration: Integration, revision: Revision, review: Review, kind: str, *, by: Person) -> None:

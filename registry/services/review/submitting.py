@@ -21,7 +21,7 @@ from registry.services.accounts import machines
 from registry.services.audit import events
 from registry.services.authoring import consumers, verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
-from registry.services.notifications import notices
+from registry.services.notifications import review_notices
 from registry.services.review import grouping, pending
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
@@ -105,7 +105,7 @@ def submit(
     events.record("revision.submitted", by=by, integration=integration, subject=format_subject(locked_draft), data=data)
     if asks_signers:
         grouping.follow(review)
-        notices.notify_review_opened(review, verdict, asks_author=author != by)
+        review_notices.notify_review_opened(review, verdict, asks_author=author != by)
     _notify_consumers(review, verdict)
     return review
 
@@ -127,7 +127,7 @@ def _notify_consumers(review: Review, verdict: verdicts.Verdict) -> None:
     others = consumers.find(review.revision, review.record, verdict)
     for consumer in others.affected if others else ():
         if sentences := [str(effect) for effect in consumer.effects if effect.verdict != "harmless"]:
-            notices.notify_consumer_affected(review, consumer.slug, consumer.teams, sentences)
+            review_notices.notify_consumer_affected(review, consumer.slug, consumer.teams, sentences)
 
 
 def _refuse_errors(findings: list[Finding]) -> None:

@@ -15,7 +15,7 @@ from registry.models import Comment, Integration, PendingComment, Person, Review
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject, parse
-from registry.services.notifications import notices
+from registry.services.notifications import comment_notices
 from registry.services.validation import clean_text, mask_and_advise
 from registry.support.errors import Conflict, Invalid
 
@@ -58,7 +58,7 @@ def open_thread(
     comment = _add_comment(thread, text, proposal, by=by, at=now, is_markdown=is_markdown)
     record_event("thread.opened", integration, thread, comment, by=by)
     if notify:
-        notices.notify_comment(thread, comment)
+        comment_notices.notify_comment(thread, comment)
     return thread
 
 
@@ -76,7 +76,7 @@ def reply(
     locked_thread.save(update_fields=("resolved_at", "resolved_by", "updated_at"))
     record_event("thread.answered", integration, locked_thread, comment, by=by)
     if notify:
-        notices.notify_comment(locked_thread, comment)
+        comment_notices.notify_comment(locked_thread, comment)
     return comment
 
 

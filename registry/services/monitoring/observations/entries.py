@@ -17,7 +17,7 @@ from registry.models.monitoring.observations import SYMPTOMS
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.monitoring.observations.rows import upsert
-from registry.services.notifications import notices
+from registry.services.notifications import integration_notices
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 from registry.telemetry.current import Reading
@@ -118,6 +118,6 @@ def _notify(integration: Integration, entries: list[Entry], readings: list[Readi
         lines.append(line)
     for reading in outages.values():
         text = f"{reading.contract}: {reading.sentence} {reading.period}."
-        notices.notify_outage(integration, Environment.objects.get(pk=reading.environment_id), text)
+        integration_notices.notify_outage(integration, Environment.objects.get(pk=reading.environment_id), text)
     if lines:
-        notices.notify_differences(integration, lines)
+        integration_notices.notify_differences(integration, lines)

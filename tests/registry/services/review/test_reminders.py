@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, Review
 from registry.services.accounts import delegations
 from registry.services.catalog import entries as catalogs
-from registry.services.notifications import notices
+from registry.services.notifications import notices, review_notices
 from registry.services.review import reminders, reviews
 from tests import landscape
 
@@ -120,6 +120,6 @@ def test_signer_is_not_asked_again_for_another_role(
     review: Review, catalog: landscape.Catalog, cora: Person, sign: landscape.Signs
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
-    assert cora in notices.list_requested_signers(review)
+    assert cora in review_notices.list_requested_signers(review)
     sign(review, "consumer_lead")
-    assert cora not in notices.list_requested_signers(Review.objects.get())
+    assert cora not in review_notices.list_requested_signers(Review.objects.get())

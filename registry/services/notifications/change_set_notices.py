@@ -1,0 +1,57 @@
+"""Notices about change sets."""
+
+from collections.abc import Iterable
+
+from django.utils import timezone
+
+from registry.design.quantities.plurals import format_count
+from registry.design.record.contracts import Deprecation
+from registry.models import (
+    ChangeSet,
+    Integration,
+    Notice,
+    Person,
+)
+from registry.services.notifications import sign_requests
+from registry.services.notifications.notices import may_open, notify, notify_each
+from registry.support.page_paths import build_path
+
+
+def notify_change_set_opened(change_set: ChangeSet, person: Person, requests: list[sign_requests.Request]) -> None:
+    """Ask a user once for all the signatures that they can give in a set."""
+    requests = [
+        request for request in requests if may_open(person, build_path("review", request.review.integration.slug))
+    ]
+    if not requests:
+        return
+    lead_in = f"{change_set.created_by.name} asks you to sign {format_count(len(requests), 'record')}."
+    text = f"{lead_in}\n\n{change_set.reason}\n\n{sign_requests.describe(requests)}"
+    notify([person], "review.opened", f"To sign: {change_set.title}", text, build_path("change-set", change_set.pk))
+
+
+def notify_change_set_proposed(change_set: ChangeSet) -> None:
+    text = f"{change_set.created_by.name} has prepared a change set, and asks you to submit it.\n\n{change_set.reason}"
+    page = build_path("change-set", change_set.pk)
+    notify([change_set.author], "change_set.proposed", f"To submit: {change_set.title}", text.strip(), page)
+
+
+def notify_operation_deprecated(
+    members: Iterable[Person], operation: str, deprecation: Deprecation, integrations: list[Integration]
+) -> None:
+    """Tell one team, with its own records that use the operation."""
+    lines = [f"{operation} is deprecated.", ""]
+    if deprecation.sunset:
+        lines.append(f"Last day: {deprecation.sunset}")
+    if deprecation.successor:
+        lines.append(f"Successor: {deprecation.successor}")
+    page = build_path("design", integrations[0].slug) + "#contracts"
+    texts = {}
+    for person in members:
+        names = [own.name for own in integrations if may_open(person, build_path("design", own.slug))]
+        texts[person] = "\n".join([*lines, f"Your team uses it in: {', '.join(names)}"])
+    notify_each(texts, "operation.deprecated", f"Deprecated: {operation}", page)
+
+
+def close_change_set_request(change_set: ChangeSet, by: Person) -> None:
+    page = build_path("change-set", change_set.pk)
+    Notice.objects.filter(person=by, url=page, read_at=None).update(read_at=timezone.now())

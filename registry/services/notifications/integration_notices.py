@@ -1,0 +1,184 @@
+"""Notices about what happens to an integration in use."""
+
+from datetime import date
+
+from django.db.models import Q
+
+from registry.design.record.findings import Finding
+from registry.models import (
+    Environment,
+    FollowedSource,
+    IndexedParty,
+    Integration,
+    Person,
+    RedriveJob,
+    Release,
+    Revision,
+    Rollout,
+    SignOff,
+    filter_by_permission,
+)
+from registry.services.notifications.notices import notify
+from registry.support.page_paths import build_path
+
+
+def notify_rolled_back(release: Release, before: Release, *, is_automatic: bool = False) -> None:
+    """Notify all users responsible for the integration that an environment serves an older version again."""
+    integration = release.integration
+    environment = release.environment.name
+    old_version, new_version = before.revision.version, release.revision.version
+    by = release.released_by
+    actor_name = by.name
+    people = find_responsible_people(integration) - {by}
+    if is_automatic:
+        actor_name = "The registry"
+        people.add(by)
+    notify(
+        people,
+        "release.rolled_back",
+        f"Rolled back: {integration.name} in {environment} to {new_version}",
+        f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {release.reason}",
+        build_path("live", integration.slug),
+    )
+
+
+def notify_rollout_rolled_back(rollout: Rollout) -> None:
+    """Notify the user who started a rollout, and those responsible for the integration."""
+    integration = rollout.integration
+    by = rollout.ended_by
+    description = f"the rollout of {rollout.revision.version} in {rollout.environment.name}"
+    notify(
+        (find_responsible_people(integration) | {rollout.started_by}) - {by},
+        "release.rolled_back",
+        f"Rolled back: {integration.name}, {description}",
+        f"{by.name if by else 'The registry'} rolled back {description}. {rollout.end_note}".strip(),
+        build_path("rollout", integration.slug, rollout.pk),
+    )
+
+
+def notify_state_changed(integration: Integration, state: str, reason: str, *, by: Person) -> None:
+    """Notify all users responsible for the integration that it was deprecated or retired."""
+    text = f"{by.name} {state} {integration.name}."
+    if reason:
+        text = f"{by.name} {state} {integration.name}:\n\n{reason}"
+    notify(
+        find_responsible_people(integration) - {by},
+        f"integration.{state}",
+        f"{state.capitalize()}: {integration.name}",
+        text,
+        build_path("integration", integration.slug),
+    )
+
+
+def notify_review_due(integration: Integration) -> None:
+    """Ask the owner, or else the creator, to check the version in force."""
+    notify(
+        [integration.owner or integration.created_by],
+        "revision.review_due",
+        f"To check by {integration.review_due_on:%d %B}: {integration.name}",
+        f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
+        build_path("confirm", integration.slug),
+    )
+
+
+def notify_keyless_writes(revision: Revision, findings: list[Finding]) -> None:
+    """Warn the owner, or else the creator, and the leads of the consumers' teams."""
+    integration = revision.integration
+    teams = IndexedParty.objects.filter(revision=revision, role="consumer").values("team_slug")
+    leads = Person.objects.filter(memberships__team__slug__in=teams, memberships__is_lead=True)
+    lead_in = f"In {integration.name} {revision.version}, only some operations take an idempotency key."
+    notify(
+        [integration.owner or integration.created_by, *leads],
+        "integration.keyless_writes",
+        f"Writes may be carried out twice: {integration.name}",
+        "\n\n".join([lead_in, *(finding.message for finding in findings), findings[0].fix]),
+        build_path("design", integration.slug),
+    )
+
+
+def notify_end_is_near(integration: Integration, today: date) -> None:
+    """Remind all members of the consumers' teams, and the owner."""
+    assert integration.ends_on is not None
+    teams = (
+        IndexedParty.objects.compared().filter(revision__integration=integration, role="consumer").values("team_slug")
+    )
+    verb = "ended" if integration.ends_on < today else "ends"
+    notify(
+        Person.objects.filter(Q(memberships__team__slug__in=teams) | Q(pk=integration.owner_id)),
+        "integration.ending",
+        f"{verb.capitalize()} on {integration.ends_on:%d %B}: {integration.name}",
+        f"{integration.name} is deprecated, and {verb} on {integration.ends_on:%d %B %Y}. Stop using it. "
+        "Its settings are served until someone retires it.",
+        build_path("integration", integration.slug),
+    )
+
+
+def notify_retirement_requested(integration: Integration) -> None:
+    """Notify all users who can confirm the request, and those responsible for the integration."""
+    by = integration.retirement_requested_by
+    assert by is not None
+    approvers = set(Person.objects.filter(filter_by_permission("approve_revision"), is_active=True))
+    notify(
+        (approvers | find_responsible_people(integration)) - {by},
+        "integration.retirement_requested",
+        f"To approve: retire {integration.name}",
+        f"{by.name} wants to retire {integration.name}. An approver has to approve"
+        f" it.\n\n{integration.retirement_reason}",
+        build_path("retire", integration.slug),
+    )
+
+
+def notify_retirement_declined(integration: Integration, requested_by: Person, *, by: Person) -> None:
+    """Notify the users responsible for the integration, and the requester, that it isn't retired."""
+    notify(
+        (find_responsible_people(integration) | {requested_by}) - {by},
+        "integration.retirement_declined",
+        f"Not retired: {integration.name}",
+        f"{by.name} ended the request to retire {integration.name}. It stays in use.",
+        build_path("integration", integration.slug),
+    )
+
+
+def notify_source_read(source: FollowedSource) -> None:
+    """Notify the follower of a source and the integration's owner that it changed, or can't be read."""
+    integration = source.integration
+    notify(
+        filter(None, (source.followed_by, integration.owner)),
+        f"description.{source.outcome}",
+        f"API description {source.outcome}: {integration.name}",
+        f"{source.url}\n\n{source.detail}",
+        build_path("design", integration.slug) + "#descriptions",
+    )
+
+
+def notify_differences(integration: Integration, lines: list[str]) -> None:
+    """Notify all users responsible for the integration that what runs contradicts its design."""
+    notify(
+        find_responsible_people(integration),
+        "observation.started",
+        f"Differs from what runs: {integration.name}",
+        "\n\n".join(lines),
+        build_path("integration", integration.slug) + "?show=observed#observed",
+    )
+
+
+def notify_outage(integration: Integration, environment: Environment, text: str) -> None:
+    title = f"Outage in {environment.name}: {integration.name}"
+    page = build_path("integration", integration.slug) + f"?environment={environment.slug}"
+    notify(find_responsible_people(integration), "observation.started", title, text, page)
+
+
+def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
+    source = job.source
+    text = f"{summary}\n\nFrom {source.place} to {', '.join(job.topics)}, in {source.broker.environment.name}."
+    notify([job.requested_by], kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
+
+
+def find_responsible_people(integration: Integration) -> set[Person]:
+    """Return the users responsible for an integration: team leads, signers of the version in force, and its owner."""
+    teams = IndexedParty.objects.concerned_with(integration)
+    is_lead = Q(memberships__is_lead=True, memberships__team__slug__in=teams.exclude(team_slug="").values("team_slug"))
+    sign_offs = SignOff.objects.filter(review__revision=integration.in_force_id, voided_at__isnull=True)
+    return set(
+        Person.objects.filter(is_lead | Q(pk__in=sign_offs.values("person")) | Q(pk=integration.owner_id)).distinct()
+    )

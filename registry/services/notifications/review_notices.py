@@ -1,0 +1,210 @@
+"""Notices about reviews and their signatures."""
+
+from collections.abc import Iterable
+
+from django.db.models import Q, QuerySet
+from django.utils import timezone
+
+from registry.access import scoping
+from registry.design.diff import Verdict
+from registry.models import (
+    Contribution,
+    Environment,
+    Integration,
+    LivePeriod,
+    Notice,
+    PendingPromotion,
+    Person,
+    Review,
+    Revision,
+    Role,
+    SignOff,
+    filter_by_permission,
+)
+from registry.services.notifications import sign_requests
+from registry.services.notifications.notices import notify, notify_each
+from registry.support.page_paths import build_path
+
+MAX_LISTED_CHANGES = 10
+
+
+def notify_review_opened(review: Review, verdict: Verdict | None = None, *, asks_author: bool = False) -> None:
+    """Ask all users who may sign the review. Its author is only asked if a machine account has submitted it."""
+    roles = sign_requests.find_roles(review)
+    if not asks_author:
+        roles.pop(review.submitted_by, None)
+    _request_signatures(review, roles, verdict)
+
+
+def notify_new_signers(people: Iterable[Person]) -> None:
+    """Notify users who have just received the permission to sign about open reviews."""
+    if not Review.objects.open().exists():
+        return
+    for person in people:
+        for review in Review.objects.waiting_for(person):
+            _request_signatures(review, {person: Role(vars(review)["role"])})
+
+
+def _request_signatures(review: Review, roles: dict[Person, Role], verdict: Verdict | None = None) -> None:
+    summary = sign_requests.summarize_review(review, verdict)
+    texts = {}
+    for person, role in roles.items():
+        lead_in = f"{review.submitted_by.name} asks you to sign {_format_name(review)}."
+        if role == Role.AUTHOR:
+            lead_in = f"{_format_name(review)} was submitted with you as its author."
+        details = sign_requests.describe([sign_requests.Request(review, role, summary)])
+        texts[person] = f"{lead_in}\n\n{review.change_note}\n\n{details}"
+    notify_each(texts, "review.opened", f"To sign: {_format_name(review)}", review)
+
+
+def send_reminder(review: Review, people: Iterable[Person]) -> None:
+    """Notify users whose signature is missing."""
+    since = f"{review.submitted_at:%d %B}"
+    notify(
+        people,
+        "review.reminded",
+        f"Still to sign: {_format_name(review)}",
+        f"{_format_name(review)} has been waiting for your signature since {since}; it is due {review.due_at:%d %B}.",
+        review,
+    )
+
+
+def send_escalation(review: Review, people: Iterable[Person], missing: str) -> None:
+    """Notify all users who can help to get an overdue review signed."""
+    notify(
+        people,
+        "review.escalated",
+        f"Overdue: {_format_name(review)}",
+        f"{_format_name(review)} was due {review.due_at:%d %B} and still needs: {missing}.",
+        review,
+    )
+
+
+def notify_review_stuck(review: Review, obstacle: str) -> None:
+    """Notify the administrators, the author and the integration's owner."""
+    is_concerned = Q(pk__in=(review.submitted_by_id, review.integration.owner_id))
+    people = Person.objects.filter(filter_by_permission("manage_catalog") | is_concerned)
+    notify(people, "review.stuck", f"Can't finish: {_format_name(review)}", obstacle, review)
+
+
+def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], sentences: list[str]) -> None:
+    """Notify the teams and the owner of another integration that a change under review can break it."""
+    with scoping.lift_limits():
+        integration = Integration.objects.get(slug=slug)
+        members = Q(memberships__team__slug__in=list(teams)) | Q(pk=integration.owner_id)
+        people = set(Person.objects.filter(members).exclude(pk=review.submitted_by_id))
+        title = f"A provider's change can break {integration.name}"
+        lines = [f"{integration.name} uses what changes:\n", *sentences[:MAX_LISTED_CHANGES]]
+        if len(sentences) > MAX_LISTED_CHANGES:
+            lines.append(f"And {len(sentences) - MAX_LISTED_CHANGES:,} more.")
+        text = "\n".join(lines)
+        external = {person for person in people if person.is_restricted}
+        notify(people - external, "consumer.affected", title, text, review)
+        notify(external, "consumer.affected", title, text, build_path("integration", slug))
+
+
+def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
+    """Notify both users that a delegation was used."""
+    holder = sign_off.authority
+    role = sign_off.get_role_display().lower()
+    text = f"{sign_off.printed_name} signed {_format_name(review)} as {role} on your behalf."
+    notify([holder], "delegation.used", f"Signed for you: {_format_name(review)}", text, review)
+    text = f"You signed {_format_name(review)} as {role} on behalf of {holder.name}."
+    notify([sign_off.person], "delegation.used", f"Signed for {holder.name}: {_format_name(review)}", text, review)
+
+
+def notify_signature_withdrawn(review: Review, sign_off: SignOff, reason: str) -> None:
+    """Notify the authors, and the absent user for whom it was given."""
+    role = sign_off.get_role_display().lower()
+    notify(
+        {*_select_authors(review), sign_off.authority} - {sign_off.person},
+        "review.signature_withdrawn",
+        f"Signature withdrawn: {_format_name(review)}",
+        f"{sign_off.person.name} withdrew their signature as {role}.\n\n{reason}".strip(),
+        review,
+    )
+
+
+def notify_approved(review: Review, *, held_environments: list[Environment]) -> None:
+    """Notify all authors and signers. `held_environments` stay rolled back."""
+    signed_people = Person.objects.filter(pk__in=SignOff.objects.filter(review=review).values("person"))
+    name = f"{review.integration.name} {review.revision.version}"
+    notify(
+        _select_authors(review) | signed_people,
+        "revision.approved",
+        f"Approved: {name}",
+        f"{name} is approved. {_describe_reach(review.revision, held_environments)}",
+        review,
+    )
+
+
+def _describe_reach(revision: Revision, held_environments: list[Environment]) -> str:
+    periods = LivePeriod.objects.now().filter(revision=revision).order_by("environment")
+    pending = PendingPromotion.objects.filter(revision=revision).exclude(environment__in=held_environments)
+    sentences = ["It is not live yet."]
+    if names := ", ".join(periods.values_list("environment__name", flat=True)):
+        sentences = [f"It is live in {names}."]
+    if names := ", ".join(pending.order_by("environment").values_list("environment__name", flat=True)):
+        sentences.append(f"An approver has to promote it to {names}.")
+    if names := ", ".join(map(str, held_environments)):
+        sentences.append(f"Its settings are not served where they were rolled back: {names}.")
+    return " ".join(sentences)
+
+
+def notify_changes_requested(review: Review) -> None:
+    action = f"requests changes to {_format_name(review)}:"
+    _notify_round_ended(review, _select_authors(review), "review.changes_requested", "Changes requested", action)
+
+
+def notify_review_withdrawn(review: Review) -> None:
+    action = f"withdrew {_format_name(review)} from review:"
+    _notify_round_ended(review, list_requested_signers(review), "review.withdrawn", "Withdrawn", action)
+
+
+def notify_review_restarted(old_round: Review) -> None:
+    action = f"started a new round of {_format_name(old_round)}."
+    _notify_round_ended(old_round, _select_authors(old_round), "review.restarted", "Restarted", action)
+
+
+def _notify_round_ended(review: Review, people: Iterable[Person], kind: str, outcome: str, action: str) -> None:
+    """Notify these people, and those whose signature became void."""
+    assert review.ended_by is not None
+    signed_people = {sign_off.person for sign_off in review.sign_offs.select_related("person")}
+    notify(
+        {*people, *signed_people} - {review.ended_by},
+        kind,
+        f"{outcome}: {_format_name(review)}",
+        f"{review.ended_by.name} {action}\n\n{review.outcome_note}",
+        review,
+    )
+
+
+def close_sign_requests(review: Review) -> None:
+    """Mark the requests to sign as read, since the review has ended."""
+    _select_sign_requests(review).update(read_at=timezone.now())
+
+
+def close_sign_request(review: Review, by: Person) -> None:
+    """Mark the requests to one user as read, since they have signed."""
+    _select_sign_requests(review).filter(person=by).update(read_at=timezone.now())
+
+
+def _select_sign_requests(review: Review) -> QuerySet[Notice]:
+    kinds = ("review.opened", "review.reminded", "review.escalated")
+    return Notice.objects.filter(
+        kind__in=kinds, url__startswith=build_path("review", review.integration.slug), read_at__isnull=True
+    )
+
+
+def list_requested_signers(review: Review) -> list[Person]:
+    """Return all users who may sign a role with missing signatures, and their delegates."""
+    return list(sign_requests.find_roles(review))
+
+
+def _format_name(review: Review) -> str:
+    return f"{review.integration.name} {review.version}"
+
+
+def _select_authors(review: Review) -> QuerySet[Person]:
+    contributions = Contribution.objects.filter(revision=review.revision)
+    return Person.objects.filter(Q(pk__in=contributions.values("person")) | Q(pk=review.submitted_by_id))
