@@ -3,6 +3,9 @@
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
+from urllib.parse import urlsplit
+
+from registry.support.page_paths import build_path, find_integration_slug
 
 NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
 """Levels of urgency, the most urgent first."""
@@ -38,3 +41,12 @@ class ActionRow:
     @property
     def is_late(self) -> bool:
         return self.urgency == LATE
+
+
+def get_page(url: str) -> str:
+    """The document of a version and its review are one subject."""
+    path = urlsplit(url).path
+    slug = find_integration_slug(path)
+    if slug and path == build_path("design", slug):
+        return build_path("review", slug)
+    return path

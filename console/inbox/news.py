@@ -1,0 +1,75 @@
+"""What has happened, and asks nothing of the user."""
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from django.urls import reverse
+
+from console.inbox.action_rows import NEWS, ActionRow, get_page
+from console.inbox.pending_rows import (
+    MAX_ROWS,
+)
+from console.notifications import notices
+from registry.design.quantities.plurals import format_count
+from registry.models import Notice
+
+MAX_RECENT = 5
+REQUEST_KINDS = (
+    "review.opened",
+    "review.reminded",
+    "revision.review_due",
+    "reorganisation.requested",
+    "redrive.needs_person",
+)
+"""Notices that only announce a task. They are no news, also after it is done."""
+STEP_KINDS = (
+    "thread.moved",
+    "review.changes_requested",
+    "review.withdrawn",
+    "review.restarted",
+    "review.escalated",
+    "review.stuck",
+    "revision.approved",
+    "integration.retirement_requested",
+)
+"""Notices that a task or a later notice about the same page replaces."""
+
+
+def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages: set[str]) -> list[ActionRow]:
+    """Return what is unread and the latest of the rest. Of the steps of a review, only the last is news."""
+    covered_pages = set(task_pages)
+    rows: list[ActionRow] = []
+    for notice in sorted(latest_notices, key=lambda notice: notice.at, reverse=True):
+        page = get_page(notice.url)
+        is_outdated = notice.kind in STEP_KINDS and page in covered_pages
+        is_old = notice.read_at is not None and len(rows) >= MAX_RECENT
+        if notice.kind in REQUEST_KINDS or is_outdated or is_old:
+            continue
+        rows.append(notices.describe(notice))
+        covered_pages.add(page)
+    return [*rows[:MAX_ROWS], *(change for change in changes if get_page(change.url) not in covered_pages)]
+
+
+def describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:
+    for visit in visits:
+        news = []
+        if visit.newer:
+            news.append("Submitted again since you saw it")
+        elif visit.review.ended_by:
+            news.append(f"{visit.review.get_state_display()} by {visit.review.ended_by.name}")
+        if visit.comments:
+            news.append(format_count(visit.comments, "comment"))
+        url = reverse("review", args=[visit.revision.integration.slug])
+        if visit.comments and not visit.newer:
+            url += "#discussion"
+        yield ActionRow(
+            NEWS,
+            visit.at,
+            "viewed",
+            "outline",
+            visit.revision.integration.name,
+            visit.newer or visit.review.version,
+            "; ".join(news),
+            url,
+            "View changes",
+        )

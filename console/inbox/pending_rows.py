@@ -1,0 +1,87 @@
+"""Loads the first rows of what waits for a user."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from django.db.models import Q, QuerySet
+
+from console.lists.listings import load_only
+from registry.models import Person, RedriveJob, Review, Thread, Visit
+from registry.models.accounts.people import select_display_name
+
+MAX_ROWS = 20
+REVIEW_FIELDS = ("version", "due_at", "integration__name", "integration__slug")
+SIZE_FIELDS = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "dispute", "revision__based_on")
+REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
+VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
+
+
+@dataclass(frozen=True, slots=True)
+class PendingRows:
+    """The first rows of a kind of task, and their total number up to a limit."""
+
+    rows: tuple[Any, ...]
+    count: str
+
+    def __bool__(self) -> bool:
+        return bool(self.rows)
+
+
+NO_ROWS = PendingRows((), "0")
+
+
+def load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, PendingRows]:
+    threads = NO_ROWS
+    if present.has_threads:
+        threads = _load_first(Thread.objects.waiting_for(by), "path", "revision__state", *REVISION_FIELDS)
+    return {"to_sign": _load_reviews_to_sign(by), "redrives": _load_waiting_redrives(by, granted), "to_answer": threads}
+
+
+def load_changed_visits(by: Person) -> PendingRows:
+    return _load_first(Visit.objects.with_changes_for(by), *VISIT_FIELDS, *list_name_fields("review__ended_by"))
+
+
+def is_cut(waiting: dict[str, PendingRows]) -> bool:
+    return any(pending.count.endswith("+") for pending in waiting.values())
+
+
+def truncate(all_rows: Iterable[Any]) -> PendingRows:
+    rows = tuple(all_rows)
+    if len(rows) > MAX_ROWS:
+        return PendingRows(rows[:MAX_ROWS], f"{MAX_ROWS}+")
+    return PendingRows(rows, str(len(rows)))
+
+
+def list_name_fields(person: str) -> tuple[str, ...]:
+    return tuple(f"{person}__{field}" for field in ("first_name", "last_name", "username"))
+
+
+def _load_first(queryset: QuerySet[Any], *fields: str) -> PendingRows:
+    return truncate(load_only(queryset, *fields)[: MAX_ROWS + 1])
+
+
+def _load_reviews_to_sign(by: Person) -> PendingRows:
+    reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
+    reviews = reviews.filter(change_set_entry=None)
+    return truncate(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True)[: MAX_ROWS + 1])
+
+
+def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> PendingRows:
+    """Return the redrives that `permissions.may_second` lets this user approve, and their own that ask something."""
+    if not granted & {"redrive_letters", "approve_revision"}:
+        return NO_ROWS
+    needs_approval = Q(state=RedriveJob.State.AWAITING_APPROVAL) & ~Q(requested_by=by)
+    needs_answer = Q(requested_by=by, is_report_due=True) & ~Q(question="")
+    jobs = RedriveJob.objects.filter(needs_approval | needs_answer)
+    source_fields = ("source__integration__name", "source__team__name", "source__broker__environment__name")
+    return _load_first(
+        jobs.order_by("requested_at", "id"),
+        "total",
+        "question",
+        "source__place",
+        "reason",
+        "requested_at",
+        *source_fields,
+        *list_name_fields("requested_by"),
+    )

@@ -1,0 +1,198 @@
+"""The tasks of a user, most urgent first, each with one action."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from datetime import UTC, datetime, time
+from typing import Any
+
+from django.urls import reverse
+from django.utils import timezone
+
+from console.change_sets import tasks as change_set_tasks
+from console.inbox import upkeep_tasks
+from console.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow
+from console.inbox.pending_rows import (
+    MAX_ROWS,
+    PendingRows,
+    list_name_fields,
+)
+from console.lists.listings import load_only
+from console.problems import rows as problem_rows
+from console.templatetags.editing import as_text
+from registry.dead_letters import waiting_sources
+from registry.design.quantities.plurals import format_count
+from registry.design.record.labels import format_path
+from registry.models import Comment, Integration, Override, Person, Review, Revision
+from registry.services.monitoring import outages
+
+MAX_URGENT_SOURCES = 5
+OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
+
+
+def list_tasks(
+    by: Person, granted: frozenset[str], present: Any, waiting: dict[str, PendingRows], drafts: list[Any]
+) -> list[ActionRow]:
+    tasks: list[ActionRow] = []
+    if "override_settings" in granted:
+        tasks += _build_outage_tasks()
+    if present.has_dead_letters:
+        sources = waiting_sources.list_longest_waiting(by, limit=MAX_URGENT_SOURCES)
+        if "redrive_letters" not in granted:
+            sources = [source for source in sources if source.is_mine]
+        tasks += problem_rows.describe_dead_letters(sources)
+    tasks += _build_signature_tasks(waiting["to_sign"].rows)
+    if present.has_change_sets:
+        tasks += change_set_tasks.build_tasks(by)
+    tasks += _build_redrive_tasks(waiting["redrives"].rows)
+    if granted & {"override_settings", "approve_revision"}:
+        tasks += _build_override_tasks(by, works_alone=present.is_alone and "approve_revision" in granted)
+    if "approve_revision" in granted:
+        tasks += _build_retirement_tasks(Integration.objects.awaiting_retirement(by)[:MAX_ROWS])
+    if present.has_due_reviews:
+        tasks += _build_confirmation_tasks(by)
+    tasks += upkeep_tasks.build(by, granted, present, limit=MAX_ROWS)
+    tasks += _build_revision_tasks(drafts[:MAX_ROWS])
+    tasks += _build_comment_tasks(waiting["to_answer"].rows)
+    tasks.sort(key=lambda task: (task.urgency, task.moment))
+    return tasks
+
+
+def _build_outage_tasks() -> Iterator[ActionRow]:
+    callers = [caller for caller in outages.list_troubled_callers() if caller.environment.is_production]
+    broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
+    return problem_rows.describe_outages(broken[:MAX_ROWS])
+
+
+def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
+    now = timezone.now()
+    for review in reviews:
+        yield ActionRow(
+            LATE if review.due_at < now else DUE,
+            review.due_at,
+            "due",
+            "edit",
+            review.integration__name,
+            review.version,
+            f"{_describe_size(review)}. " + ": ".join(filter(None, (review.author, review.change_note))),
+            reverse("review", args=[review.integration__slug]),
+            "Sign",
+            begins_at_top=True,
+        )
+
+
+def _describe_size(review: Any) -> str:
+    verdict = ""
+    if review.is_breaking and review.revision__based_on:
+        verdict = ", breaking"
+    elif review.is_fully_compared is False:
+        verdict = ", not fully compared"
+    if not review.revision__based_on or review.changed_fields is None:
+        size = "First version"
+    elif verdict and not review.changed_fields:
+        size = "Only the API description changed"
+    else:
+        size = f"{format_count(review.changed_fields, 'field')} changed"
+    if review.dispute:
+        verdict += " (disputed)"
+    return size + verdict
+
+
+def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
+    for job in jobs:
+        urgency, text, action = DUE, f"{job.requested_by.name}: {job.reason}", "Approve"
+        if job.question:
+            urgency, text, action = LATE, f"{job.source.place}: {job.get_question_display()}", "Decide"
+        yield ActionRow(
+            urgency,
+            job.requested_at,
+            "requested",
+            "up",
+            f"Redrive {format_count(job.total, 'message')} of {job.source.owner.name}",
+            job.source.broker.environment.name,
+            text,
+            reverse("redrive", args=[job.pk]),
+            action,
+        )
+
+
+def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRow]:
+    ended = Override.objects.to_review().order_by("ended_at")
+    if not works_alone:
+        ended = ended.exclude(begun_by=by)
+    overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))[:MAX_ROWS]
+    return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(overrides))
+
+
+def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:
+    for integration in integrations:
+        assert integration.retirement_requested_at is not None
+        assert integration.retirement_requested_by is not None
+        yield ActionRow(
+            DUE,
+            integration.retirement_requested_at,
+            "requested",
+            "cross",
+            f"Retire {integration.name}",
+            "",
+            f"{integration.retirement_requested_by.name}: {integration.retirement_reason}",
+            reverse("retire", args=[integration.slug]),
+            "Decide",
+        )
+
+
+def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
+    rows = Integration.objects.awaiting_confirmation(by).values_list("name", "slug", "review_due_on")
+    for name, slug, due_on in rows[:MAX_ROWS]:
+        assert due_on is not None
+        due_at = datetime.combine(due_on, time.max, UTC)
+        yield ActionRow(
+            LATE if due_at < timezone.now() else DISCUSSION,
+            due_at,
+            "due",
+            "hint",
+            name,
+            "",
+            "Is the design still correct? Confirm it, or start a draft.",
+            reverse("confirm", args=[slug]),
+            "Check",
+        )
+
+
+def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[ActionRow]:
+    for integration in integrations:
+        if integration.last_review == Review.State.CHANGES_REQUESTED:
+            yield ActionRow(
+                DUE,
+                integration.updated_at,
+                "saved",
+                "edit",
+                integration.name,
+                integration.version,
+                "Changes were requested.",
+                reverse("review", args=[integration.slug]),
+                "Revise",
+                begins_at_top=True,
+            )
+
+
+def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
+    threads = list(threads)
+    comments = Comment.objects.with_changes().select_related("by").in_bulk([thread.last for thread in threads])
+    for thread in threads:
+        last = comments[thread.last]
+        integration = thread.revision.integration
+        page = "design" if thread.revision.state == Revision.State.DRAFT else "review"
+        text = last.current_text or f"proposes “{as_text(last.proposal)}”"
+        if last.is_deleted:
+            text = "(deleted)"
+        yield ActionRow(
+            DISCUSSION,
+            last.at,
+            "",
+            "hint",
+            integration.name,
+            format_path(thread.path),
+            f"{last.by.name}: {text}",
+            f"{reverse(page, args=[integration.slug])}#thread-{thread.pk}",
+            "Reply",
+        )
