@@ -18,7 +18,8 @@ from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ME, NOBODY, Integration, Revision, paginate
 from registry.models.accounts import choices
 from registry.models.accounts.people import select_display_name
-from registry.models.authoring.integrations import select_main_value, select_periods_on
+from registry.models.authoring.integration_columns import select_main_value
+from registry.models.authoring.integration_filters import select_periods_on
 from registry.models.live.versions import load_live_versions
 from registry.support.days import parse_day
 

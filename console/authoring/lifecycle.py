@@ -16,7 +16,7 @@ from registry.access import permissions
 from registry.design.custom_values import parse_date
 from registry.design.record.findings import Problem
 from registry.models import Integration
-from registry.models.authoring.integrations import select_party_systems
+from registry.models.authoring.integration_columns import select_party_systems
 from registry.models.live_periods import is_live, select_environment_names
 from registry.services.authoring import lifecycle, review_dates
 from registry.support.errors import Invalid

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from console.integration import status
 from registry.models import IndexedParty, InstanceReport, Integration, Release
-from registry.models.authoring.integrations import select_overview_value, select_party_systems
+from registry.models.authoring.integration_columns import select_overview_value, select_party_systems
 from registry.models.live_periods import is_live
 from registry.models.monitoring import measurements
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW

@@ -15,7 +15,7 @@ from console.lists.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.formats.exporters import csv_rows
 from registry.models import Integration, LivePeriod
-from registry.models.authoring.integrations import select_periods_on
+from registry.models.authoring.integration_filters import select_periods_on
 from registry.models.live.versions import load_live_versions
 from registry.support import streaming
 from registry.support.days import parse_day

@@ -16,7 +16,8 @@ from registry.formats.exporters.landscape import Agreement, Contract, Event, Par
 from . import catalog
 from .accounts.people import Team
 from .authoring.index import NEWEST_STATES, IndexedContract, IndexedEvent, IndexedParty, IndexedTopic
-from .authoring.integrations import Integration, select_overview_value
+from .authoring.integration_columns import select_overview_value
+from .authoring.integrations import Integration
 from .authoring.revisions import Revision
 from .live_periods import LivePeriod, is_live
 from .sql import ExistsForRow

@@ -1,10 +1,9 @@
 """Integrations between systems."""
 
 from collections.abc import Mapping
-from datetime import UTC, date, datetime, time, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any, Self
 
-from django.apps import apps
 from django.conf import settings
 from django.contrib.postgres.expressions import ArraySubquery
 from django.contrib.postgres.fields import ArrayField
@@ -17,8 +16,9 @@ from registry.support.days import parse_day
 
 from ..accounts.people import Person
 from ..checks import SLUG, both_or_neither
-from ..live_periods import LivePeriod, is_live
-from ..sql import ExistsForRow, Sql, build_condition
+from ..sql import Sql
+from . import integration_columns as columns
+from .integration_filters import get_manager, has_row, list_conditions_now, list_conditions_on, was_checked_before
 
 NEVER = datetime(1970, 1, 1, tzinfo=UTC)
 NOBODY = "~nobody"
@@ -30,114 +30,6 @@ REPORTING_WINDOW = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
 REVIEW_NOTICE = timedelta(days=30)
 """How long before its review date an integration is in its owner's inbox."""
 DOCUMENTS = ("current__document", "in_force__document")
-
-_TAGS = """ARRAY(
-    SELECT (SELECT slug FROM registry_tag WHERE id = tag_id) FROM registry_tagging tagging
-    WHERE tagging.integration_id = {} ORDER BY 1)"""
-_OVERRIDDEN = """
-    SELECT expires_at FROM registry_override override
-    WHERE override.integration_id = {} AND ended_at IS NULL ORDER BY 1 DESC LIMIT 1"""
-_SERVED = """ARRAY(
-    SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug,
-        'is_rolled_back', newest.revision_id <> {} AND EXISTS(
-            SELECT FROM registry_release earlier
-            WHERE earlier.integration_id = newest.integration_id AND environment_id = environment.id
-                AND (revision_id > newest.revision_id OR (revision_id = newest.revision_id AND kind = 'rolled_back'))),
-        'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = newest.revision_id))
-    FROM registry_environment environment, LATERAL (
-        SELECT integration_id, revision_id FROM registry_release release
-        WHERE release.integration_id = {} AND environment_id = environment.id ORDER BY number DESC LIMIT 1) newest
-    ORDER BY environment.id)"""
-_REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
-_PARTY_SYSTEMS = """ARRAY(
-    SELECT ARRAY[role, coalesce((SELECT name FROM registry_system WHERE slug = system_slug), system_slug)]
-    FROM registry_indexedparty party WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
-_LIVE_PERIODS = """
-    FROM registry_liveperiod period JOIN registry_environment environment ON environment.id = period.environment_id
-    WHERE period.integration_id = {} AND ended_at IS NULL ORDER BY is_production DESC, position, slug, period.id"""
-_LIVE = f"""ARRAY(
-    SELECT jsonb_build_object('environment', slug, 'name', name, 'revision', revision_id,
-        'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = revision_id))
-    {_LIVE_PERIODS})"""  # noqa: S608 - made of constants
-_MAIN_VERSION = f"coalesce((ARRAY(SELECT revision_id {_LIVE_PERIODS}))[1], {{}})"
-
-
-def select_party_systems(revision: str | Sql) -> Sql:
-    """Select the role and the system's name of each party of a version, in order."""
-    return Sql(_PARTY_SYSTEMS, revision, output_field=ArrayField(ArrayField(models.CharField())))
-
-
-def select_overview_value(revision: str | Sql, name: str) -> Sql:
-    """Select a version's type or criticality. That of the newest version is known without reading its document."""
-    sql = f"""
-        SELECT CASE WHEN own.id = parent.current_id THEN parent.{name}
-            ELSE coalesce(own.document -> 'overview' ->> '{name}', '') END
-        FROM registry_revision own JOIN registry_integration parent ON parent.id = own.integration_id
-        WHERE own.id = {{}}"""  # noqa: S608 - the name of a column
-    return Sql(sql, revision, output_field=models.CharField())
-
-
-def _select_main_version() -> Sql:
-    """Select the version that is live, in production if possible, or else the newest."""
-    return Sql(_MAIN_VERSION, "pk", "current", output_field=models.BigIntegerField())
-
-
-def select_main_value(name: str) -> Sql:
-    """Select an integration's type or criticality, which a draft only decides while nothing is live."""
-    return select_overview_value(_select_main_version(), name)
-
-
-def get_manager(model: str) -> Any:
-    """Return the default manager of a model that refers to integrations, without a circular import."""
-    return apps.get_model("registry", model)._default_manager
-
-
-def _has_row(rows: Any) -> Exists:
-    """Return the condition that one of these index rows is of the newest version or a live one."""
-    counts = Q(revision=OuterRef("current")) | Q(is_live())
-    return Exists(rows.filter(counts, revision__integration=OuterRef("pk")))
-
-
-def _ever_had(parties: Any) -> Q:
-    """A system or a team has few integrations, so the search starts with those."""
-    return build_condition("{} = ANY({})", "pk", ArraySubquery(parties.values("revision__integration")))
-
-
-def _states_value(name: str, value: str) -> Q:
-    periods = LivePeriod.objects.now().filter(integration=OuterRef("pk"))
-    matching = periods.filter(**{f"revision__document__overview__{name}": value})
-    return Q(**{name: value}) | Q(ExistsForRow(matching), has_other_live_values=True)
-
-
-def _select_parties(filters: Mapping[str, str]) -> list[Any]:
-    """Return the matching parties for the filter `team`, and those for `system`."""
-    parties = get_manager("IndexedParty").all()
-    if role := filters["role"]:
-        parties = parties.filter(role=role)
-    selections = []
-    if team := filters["team"]:
-        handed_over = get_manager("Handover").filter(named_team_slug=team).values("integration")
-        former = parties.filter(named_team_slug=team, revision__integration__in=handed_over).values("pk")
-        selections.append(parties.filter(pk__in=parties.filter(team_slug=team).values("pk").union(former, all=True)))
-    if system := filters["system"]:
-        selections.append(parties.filter(system_slug=system))
-    return selections
-
-
-def select_periods_on(day: date, filters: Mapping[str, str]) -> models.QuerySet[LivePeriod]:
-    """Select the day's periods in production whose own version has the type, criticality, team, system and role."""
-    periods = LivePeriod.objects.on(day)
-    for name in ("type", "criticality"):
-        if filters[name]:
-            periods = periods.filter(**{f"revision__document__overview__{name}": filters[name]})
-    for parties in _select_parties(filters):
-        periods = periods.filter(Exists(parties.filter(revision=OuterRef("revision"))))
-    return periods
-
-
-def _was_checked_before(name: str, day: str) -> Q:
-    start = datetime.combine(parse_day(name, day), time.min, UTC)
-    return Q(updated_at__lt=start) & (Q(confirmed_at=None) | Q(confirmed_at__lt=start))
 
 
 class IntegrationQuerySet(models.QuerySet["Integration"]):
@@ -178,59 +70,45 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         integrations = integrations.filter(**{field: value for field, value in filters.items() if value})
         version_filters = {"type": type, "criticality": criticality, "team": team, "system": system, "role": role}
         if live_on:
-            integrations = integrations._match_on(parse_day("live_on", live_on), version_filters)
+            conditions = list_conditions_on(parse_day("live_on", live_on), version_filters)
         else:
-            integrations = integrations._match_now(version_filters, matches_live_values=matches_live_values)
+            conditions = list_conditions_now(version_filters, matches_live_values=matches_live_values)
+        integrations = integrations.filter(*conditions)
         if checked_before:
-            integrations = integrations.filter(_was_checked_before("checked_before", checked_before))
+            integrations = integrations.filter(was_checked_before("checked_before", checked_before))
         if checked_since:
-            integrations = integrations.exclude(_was_checked_before("checked_since", checked_since))
+            integrations = integrations.exclude(was_checked_before("checked_since", checked_since))
         if tag:
             integrations = integrations.with_tag(tag)
-        if owner:
-            integrations = (
-                integrations.filter(owner__isnull=True)
-                if owner == NOBODY
-                else integrations.filter(owner__username=owner)
-            )
+        if owner == NOBODY:
+            integrations = integrations.filter(owner__isnull=True)
+        elif owner:
+            integrations = integrations.filter(owner__username=owner)
         if custom_values:
             integrations = integrations.filter(custom_fields__contains=dict(custom_values))
         if finding:
             integrations = integrations.with_finding(finding)
         return integrations.with_findings_level(findings).mentioning(search)
 
-    def _match_on(self, day: date, filters: Mapping[str, str]) -> Self:
-        periods = select_periods_on(day, filters).filter(integration=OuterRef("pk"))
-        return self.filter(*map(_ever_had, _select_parties(filters)), ExistsForRow(periods))
-
-    def _match_now(self, filters: Mapping[str, str], *, matches_live_values: bool) -> Self:
-        integrations = self
-        for name in ("type", "criticality"):
-            if filters[name] and matches_live_values:
-                integrations = integrations.filter(_states_value(name, filters[name]))
-            elif filters[name]:
-                integrations = integrations.filter(**{name: filters[name]})
-        for parties in _select_parties(filters):
-            integrations = integrations.filter(_ever_had(parties), _has_row(parties))
-        return integrations
-
     def with_live(self) -> Self:
         """Add `live`, each live version in each environment, production first."""
-        return self.annotate(live=Sql(_LIVE, "pk", output_field=ArrayField(models.JSONField())))
+        return self.annotate(live=Sql(columns.LIVE, "pk", output_field=ArrayField(models.JSONField())))
 
     def with_tags(self) -> Self:
         """Add `tag_slugs`, in the same query."""
-        return self.annotate(tag_slugs=Sql(_TAGS, "pk", output_field=ArrayField(models.CharField())))
+        return self.annotate(tag_slugs=Sql(columns.TAGS, "pk", output_field=ArrayField(models.CharField())))
 
     def with_override(self) -> Self:
         """Add `overridden`, the time until which an override is active, or None. Uses the same query."""
-        return self.annotate(overridden=Sql(_OVERRIDDEN, "pk", output_field=models.DateTimeField()))
+        return self.annotate(overridden=Sql(columns.OVERRIDDEN, "pk", output_field=models.DateTimeField()))
 
     def with_served(self) -> Self:
         """Add `served`, the release in each environment, and `reporting`, the number of active instances."""
         return self.with_live().annotate(
-            served=Sql(_SERVED, "in_force", "pk", output_field=ArrayField(models.JSONField())),
-            reporting=Sql(_REPORTING, "pk", timezone.now() - REPORTING_WINDOW, output_field=models.IntegerField()),
+            served=Sql(columns.SERVED, "in_force", "pk", output_field=ArrayField(models.JSONField())),
+            reporting=Sql(
+                columns.REPORTING, "pk", timezone.now() - REPORTING_WINDOW, output_field=models.IntegerField()
+            ),
         )
 
     def with_sides(self) -> Self:
@@ -252,9 +130,10 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
 
     def with_party_systems(self) -> Self:
         """Add `party_systems` of the version that is live, in production if possible, and `newest_party_systems`."""
-        main_version = _select_main_version()
+        main_version = columns.select_main_version()
         return self.annotate(
-            party_systems=select_party_systems(main_version), newest_party_systems=select_party_systems("current")
+            party_systems=columns.select_party_systems(main_version),
+            newest_party_systems=columns.select_party_systems("current"),
         )
 
     def with_tag(self, slug: str) -> Self:
@@ -264,7 +143,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
     def with_finding(self, code: str) -> Self:
         """Select integrations whose newest version or a live one had a finding of this rule at the last check."""
         findings = get_manager("IndexedFinding").filter(code=code)
-        return self.filter(_has_row(findings))
+        return self.filter(has_row(findings))
 
     def with_findings_level(self, findings: str) -> Self:
         """Select integrations whose newest version has errors, warnings, or "none" of either. Unknown values match

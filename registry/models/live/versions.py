@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from django.db.models import QuerySet
 
 from ..authoring.index import IndexedParty
-from ..authoring.integrations import select_party_systems
+from ..authoring.integration_columns import select_party_systems
 from ..authoring.revisions import Revision
 from ..live_periods import LivePeriod
 from ..review.reviews import Review, SignOff

@@ -1,0 +1,61 @@
+"""What a list reads about each integration from other tables, in the same query."""
+
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+
+from ..sql import Sql
+
+TAGS = """ARRAY(
+    SELECT (SELECT slug FROM registry_tag WHERE id = tag_id) FROM registry_tagging tagging
+    WHERE tagging.integration_id = {} ORDER BY 1)"""
+OVERRIDDEN = """
+    SELECT expires_at FROM registry_override override
+    WHERE override.integration_id = {} AND ended_at IS NULL ORDER BY 1 DESC LIMIT 1"""
+SERVED = """ARRAY(
+    SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug,
+        'is_rolled_back', newest.revision_id <> {} AND EXISTS(
+            SELECT FROM registry_release earlier
+            WHERE earlier.integration_id = newest.integration_id AND environment_id = environment.id
+                AND (revision_id > newest.revision_id OR (revision_id = newest.revision_id AND kind = 'rolled_back'))),
+        'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = newest.revision_id))
+    FROM registry_environment environment, LATERAL (
+        SELECT integration_id, revision_id FROM registry_release release
+        WHERE release.integration_id = {} AND environment_id = environment.id ORDER BY number DESC LIMIT 1) newest
+    ORDER BY environment.id)"""
+REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
+_PARTY_SYSTEMS = """ARRAY(
+    SELECT ARRAY[role, coalesce((SELECT name FROM registry_system WHERE slug = system_slug), system_slug)]
+    FROM registry_indexedparty party WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
+_LIVE_PERIODS = """
+    FROM registry_liveperiod period JOIN registry_environment environment ON environment.id = period.environment_id
+    WHERE period.integration_id = {} AND ended_at IS NULL ORDER BY is_production DESC, position, slug, period.id"""
+LIVE = f"""ARRAY(
+    SELECT jsonb_build_object('environment', slug, 'name', name, 'revision', revision_id,
+        'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = revision_id))
+    {_LIVE_PERIODS})"""  # noqa: S608 - made of constants
+_MAIN_VERSION = f"coalesce((ARRAY(SELECT revision_id {_LIVE_PERIODS}))[1], {{}})"
+
+
+def select_party_systems(revision: str | Sql) -> Sql:
+    """Select the role and the system's name of each party of a version, in order."""
+    return Sql(_PARTY_SYSTEMS, revision, output_field=ArrayField(ArrayField(models.CharField())))
+
+
+def select_overview_value(revision: str | Sql, name: str) -> Sql:
+    """Select a version's type or criticality. That of the newest version is known without reading its document."""
+    sql = f"""
+        SELECT CASE WHEN own.id = parent.current_id THEN parent.{name}
+            ELSE coalesce(own.document -> 'overview' ->> '{name}', '') END
+        FROM registry_revision own JOIN registry_integration parent ON parent.id = own.integration_id
+        WHERE own.id = {{}}"""  # noqa: S608 - the name of a column
+    return Sql(sql, revision, output_field=models.CharField())
+
+
+def select_main_version() -> Sql:
+    """Select the version that is live, in production if possible, or else the newest."""
+    return Sql(_MAIN_VERSION, "pk", "current", output_field=models.BigIntegerField())
+
+
+def select_main_value(name: str) -> Sql:
+    """Select an integration's type or criticality, which a draft only decides while nothing is live."""
+    return select_overview_value(select_main_version(), name)

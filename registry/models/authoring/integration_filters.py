@@ -1,0 +1,85 @@
+"""The conditions by which a list selects integrations."""
+
+from collections.abc import Mapping
+from datetime import UTC, date, datetime, time
+from typing import Any
+
+from django.apps import apps
+from django.contrib.postgres.expressions import ArraySubquery
+from django.db import models
+from django.db.models import Exists, OuterRef, Q
+
+from registry.support.days import parse_day
+
+from ..live_periods import LivePeriod, is_live
+from ..sql import ExistsForRow, build_condition
+
+
+def get_manager(model: str) -> Any:
+    """Return the default manager of a model that refers to integrations, without a circular import."""
+    return apps.get_model("registry", model)._default_manager
+
+
+def list_conditions_now(filters: Mapping[str, str], *, matches_live_values: bool) -> list[Any]:
+    conditions: list[Any] = []
+    for name in ("type", "criticality"):
+        if filters[name] and matches_live_values:
+            conditions.append(_states_value(name, filters[name]))
+        elif filters[name]:
+            conditions.append(Q(**{name: filters[name]}))
+    for parties in _select_parties(filters):
+        conditions += [_ever_had(parties), has_row(parties)]
+    return conditions
+
+
+def list_conditions_on(day: date, filters: Mapping[str, str]) -> list[Any]:
+    periods = select_periods_on(day, filters).filter(integration=OuterRef("pk"))
+    return [*map(_ever_had, _select_parties(filters)), ExistsForRow(periods)]
+
+
+def select_periods_on(day: date, filters: Mapping[str, str]) -> models.QuerySet[LivePeriod]:
+    """Select the day's periods in production whose own version has the type, criticality, team, system and role."""
+    periods = LivePeriod.objects.on(day)
+    for name in ("type", "criticality"):
+        if filters[name]:
+            periods = periods.filter(**{f"revision__document__overview__{name}": filters[name]})
+    for parties in _select_parties(filters):
+        periods = periods.filter(Exists(parties.filter(revision=OuterRef("revision"))))
+    return periods
+
+
+def was_checked_before(name: str, day: str) -> Q:
+    start = datetime.combine(parse_day(name, day), time.min, UTC)
+    return Q(updated_at__lt=start) & (Q(confirmed_at=None) | Q(confirmed_at__lt=start))
+
+
+def has_row(rows: Any) -> Exists:
+    """Return the condition that one of these index rows is of the newest version or a live one."""
+    counts = Q(revision=OuterRef("current")) | Q(is_live())
+    return Exists(rows.filter(counts, revision__integration=OuterRef("pk")))
+
+
+def _ever_had(parties: Any) -> Q:
+    """A system or a team has few integrations, so the search starts with those."""
+    return build_condition("{} = ANY({})", "pk", ArraySubquery(parties.values("revision__integration")))
+
+
+def _states_value(name: str, value: str) -> Q:
+    periods = LivePeriod.objects.now().filter(integration=OuterRef("pk"))
+    matching = periods.filter(**{f"revision__document__overview__{name}": value})
+    return Q(**{name: value}) | Q(ExistsForRow(matching), has_other_live_values=True)
+
+
+def _select_parties(filters: Mapping[str, str]) -> list[Any]:
+    """Return the matching parties for the filter `team`, and those for `system`."""
+    parties = get_manager("IndexedParty").all()
+    if role := filters["role"]:
+        parties = parties.filter(role=role)
+    selections = []
+    if team := filters["team"]:
+        handed_over = get_manager("Handover").filter(named_team_slug=team).values("integration")
+        former = parties.filter(named_team_slug=team, revision__integration__in=handed_over).values("pk")
+        selections.append(parties.filter(pk__in=parties.filter(team_slug=team).values("pk").union(former, all=True)))
+    if system := filters["system"]:
+        selections.append(parties.filter(system_slug=system))
+    return selections
