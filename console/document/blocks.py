@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from registry.design import skeletons
@@ -12,6 +12,7 @@ from registry.design.record import documents, labels
 
 if TYPE_CHECKING:
     from console.document.nodes import Node
+    from console.document.pickers import Names
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,10 @@ class Block:
     """The console's pages to which its fields link."""
     web_link: str = ""
     """The field whose value is a web page."""
+    has_defined_rows: bool = False
+    """Whether its rows are the custom fields that administrators have defined."""
+    adds_each_line: bool = True
+    """For a list: whether several typed lines are several items."""
 
     line_template = ""
     """The part of the layout that stays visible while the rest is folded."""
@@ -68,8 +73,27 @@ class Block:
         """Return the block whose repairs are offered while this one is open."""
         return None
 
+    def ask(self, row: Node, name: str, question: str, names: Names) -> str:
+        """Return the question in a blank cell of its table."""
+        return question
+
+    def list_risky_parts(self, node: Node) -> list[Node]:
+        """Return what the list of changes names separately when the whole block is new."""
+        return []
+
+
+class PartiesBlock(Block):
+    def ask(self, row: Node, name: str, question: str, names: Names) -> str:
+        """Another company's system needs no team of ours."""
+        if row.stored.system in names.external_systems:
+            return {"team": "", "company": "which company?"}.get(name, question)
+        return question
+
 
 class ContractBlock(Block):
+    def list_risky_parts(self, node: Node) -> list[Node]:
+        return node["base_urls"].children
+
     def summarize(self, node: Node) -> str:
         protocol = labels.format_choice(node.stored.protocol or "")
         if node.stored.operations:
@@ -146,9 +170,11 @@ def _build_list(title: str, prompt: str, template: str = "add_line") -> Block:
 
 BLOCKS = {
     "overview": Block("Overview", "overview", 0, is_essential=True, web_link="url"),
-    "overview.custom_fields": Block("Custom fields", "custom_fields", 0, is_essential=True, web_link="value"),
+    "overview.custom_fields": Block(
+        "Custom fields", "custom_fields", 0, is_essential=True, web_link="value", has_defined_rows=True
+    ),
     "sla": Block("Service levels", "sla", is_row=True),
-    "parties": Block("Parties", "table", 0, is_essential=True, pages={"system": "system", "team": "team"}),
+    "parties": PartiesBlock("Parties", "table", 0, is_essential=True, pages={"system": "system", "team": "team"}),
     "topology": Block("Components", "topology", is_row=True),
     "contracts": _build_list("Contracts", "Add a contract", "add_contract"),
     "contracts.*": ContractBlock("Contract", "contract", 0),
@@ -190,7 +216,7 @@ BLOCKS = {
         "Distributed tracing", "tracing", asked_for="messages", is_row=True, web_link="dashboard_url"
     ),
     "monitoring.alert_routes": Block("Alert routing", "table"),
-    "notes": _build_list("Notes", "Add a note", template=""),
+    "notes": replace(_build_list("Notes", "Add a note", template=""), adds_each_line=False),
     "notes.*": NoteBlock("Note", "note", 0, takes_paragraph=False),
     "attachments": Block("Attachments", "table", asked_for="never", takes_files=True),
     "answers": Block("Answers in place of values", "table", asked_for="never", takes_paragraph=False),

@@ -50,8 +50,8 @@ def list_address_changes(sheet: Sheet) -> list[ListedChange]:
 def _iter_listed(root: Node) -> Iterator[Node]:
     for node in iter_changes(root):
         yield node
-        if node.pattern == "contracts.*" and node.change == "added":
-            yield from node["base_urls"]
+        if node.is_block and node.change == "added":
+            yield from node.block.list_risky_parts(node)
 
 
 def name_place(node: Node, sheet: Sheet) -> str:

@@ -27,7 +27,7 @@ def add_items(marked: MarkedRecord, items: Node, text: str, slug: str) -> tuple[
     Raises UnreadableText or InvalidRecord.
     """
     text = text.strip()
-    is_one_text = items.pattern == "notes" or curl.is_curl(text) or text.startswith(("{", "["))
+    is_one_text = not items.block.adds_each_line or curl.is_curl(text) or text.startswith(("{", "["))
     lines = [text] if is_one_text else [line.strip() for line in text.splitlines() if line.strip()]
     if not lines:
         raise UnreadableText(f"{items.block.prompt}.")

@@ -37,7 +37,7 @@ class BlockForm:
         node = target.find_block()
         if node.block.prompt:
             return None
-        if node.pattern == "overview.custom_fields":
+        if node.block.has_defined_rows:
             node.set_rows([*node.children, *names.list_missing_custom_rows(node)][:MAX_LIST_LENGTH])
         return cls(node, revision, names, focus=target)
 

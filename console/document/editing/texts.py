@@ -55,7 +55,7 @@ def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:
     if identity == NEW_ROW or not IDENTITY.fullmatch(identity):
         return None
     rows = list(items)
-    if items.pattern == "overview.custom_fields":
+    if items.find_block().block.has_defined_rows:
         rows += [row for row in names.list_missing_custom_rows(items) if row.identity == identity]
     else:
         index = next((index + 1 for index, row in enumerate(rows) if row.id == typed.row_above), len(rows))

@@ -53,13 +53,6 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     )
 
 
-def _ask_party(drawing: Drawing, party: Node, name: str, question: str) -> str:
-    """Another company's system needs no team of ours."""
-    if not drawing.asks or party.stored.system not in drawing.sheet.names.external_systems:
-        return question
-    return {"team": "", "company": "which company?"}.get(name, question)
-
-
 def _has_results(drawing: Drawing) -> bool:
     return not drawing.form and drawing.node.block.has_test_results and bool(drawing.sheet.scenario_results)
 
@@ -75,8 +68,8 @@ def _draw_row(
             question = "" if cells else list_question
         else:
             question = table_layouts.get_question(items, row, column)
-        if items.pattern == "parties" and not is_new:
-            question = _ask_party(drawing, row, column.name, question)
+            if drawing.asks:
+                question = drawing.node.block.ask(row, column.name, question, drawing.sheet.names)
         cells.append((classes, column.label, draw_value(row[column.name], question)))
     if _has_results(drawing):
         context = {"title": row.stored.title, "result": (drawing.sheet.scenario_results or {}).get(row.stored.title)}
