@@ -6,9 +6,7 @@ from typing import Any
 from django.urls import reverse
 
 from console.inbox.action_rows import NEWS, ActionRow, get_page
-from console.inbox.pending_rows import (
-    MAX_ROWS,
-)
+from console.inbox.pending_rows import MAX_ROWS
 from console.notifications import notices
 from registry.design.quantities.plurals import format_count
 from registry.models import Notice

@@ -11,11 +11,7 @@ from django.utils import timezone
 from console.change_sets import tasks as change_set_tasks
 from console.inbox import upkeep_tasks
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow
-from console.inbox.pending_rows import (
-    MAX_ROWS,
-    PendingRows,
-    list_name_fields,
-)
+from console.inbox.pending_rows import MAX_ROWS, PendingRows, list_name_fields
 from console.lists.listings import load_only
 from console.problems import rows as problem_rows
 from console.templatetags.editing import as_text

@@ -15,7 +15,6 @@ from tests import database
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, execute_without_triggers
 
-SENT_COUNT = 20_000
 FILL = """
     INSERT INTO registry_redriveitem (job_id, letter_id, position, state, came_back, is_unfit, note, settled_at)
     SELECT {job}, 1000000 + n, n, CASE WHEN n < 5000 THEN 'skipped' ELSE 'sent' END, false, false, '',
