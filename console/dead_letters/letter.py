@@ -150,7 +150,7 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
         rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
         start = edits.start(dead_letter, base=base, by=by)
         context = _build_form_context(dead_letter, start, seen=conflict.newest.pk, typed=typed)
-        context |= {"clash": conflict, "theirs": theirs, "rows": rows, "problems": []}
+        context |= {"clash": conflict, "rows": rows, "problems": []}
         return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
     except DomainError as error:
         context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, typed=typed)

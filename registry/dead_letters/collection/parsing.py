@@ -13,7 +13,6 @@ from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, 
 from registry.dead_letters import decoding, failure_headers
 from registry.dead_letters.content import conventions, envelopes, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
-from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -254,8 +253,8 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
     is_task = payload.encodings.endswith(celery_tasks.LABEL) or "Dramatiq" in failure.families
     task = (payload.type_name or failure.event_type) if is_task else ""
     # A word that a host or consumer shares with a masked value by chance must not make it another cause.
-    whole_values = HiddenValues(mask.values.values)
-    key = failure_headers.compute_group_key(failure, task=task, redact=whole_values.redact, redact_parts=mask.redact)
+    redact_whole = partial(mask.values.redact, with_parts=False)
+    key = failure_headers.compute_group_key(failure, task=task, redact=redact_whole, redact_parts=mask.redact)
     return DeadLetterGroup(
         source=source,
         key=key,

@@ -47,11 +47,11 @@ class HiddenValues:
         for spelling in self._spellings:
             self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
 
-    def redact(self, text: str) -> str:
+    def redact(self, text: str, *, with_parts: bool = True) -> str:
         """Return the text with dots in place of each value."""
         parts = []
         position = 0
-        for start, end in sorted(self._find(text)):
+        for start, end in sorted(self._find(text, with_parts=with_parts)):
             if start >= position:
                 parts += [text[position:start], HIDDEN]
             position = max(position, end)
@@ -70,7 +70,7 @@ class HiddenValues:
             return any(map(self.occur_in, decode_loosely(raw)))
         return self.occur_in(spellings.decode_base64_text(text))
 
-    def _find(self, text: str) -> Iterator[tuple[int, int]]:
+    def _find(self, text: str, *, with_parts: bool = True) -> Iterator[tuple[int, int]]:
         if not self.values:
             return
         try:
@@ -79,14 +79,18 @@ class HiddenValues:
             yield 0, len(text)
             return
         for reading in map(Reading.fold_case, readings):
-            for start, end in self._find_in_folded(reading.text):
+            for start, end in self._find_in_folded(reading.text, with_parts=with_parts):
                 yield reading.locate(start, end)
 
-    def _find_in_folded(self, folded: str) -> Iterator[tuple[int, int]]:
+    def _find_in_folded(self, folded: str, *, with_parts: bool) -> Iterator[tuple[int, int]]:
         yield from self._dates.find(folded)
         folded = _unify_spaces(folded)
-        yield from self._fragments.find(folded)
-        for spelling in self._list_candidates(folded):
+        candidates = self._list_candidates(folded)
+        if with_parts:
+            yield from self._fragments.find(folded)
+        else:
+            candidates = candidates - self._parts
+        for spelling in candidates:
             counts_within_words = len(spelling) >= WORD_LENGTH and spelling not in self._parts
             start = folded.find(spelling)
             while start >= 0:
