@@ -185,6 +185,6 @@ def test_only_monitoring_names_the_tables_of_calls():
                 outsiders.add(module.as_posix())
 
     lists_of_all_tables = {"models/__init__", "access/scoping/tables", "services/dependents"}
-    # The front stores reports without Django's models, and the demo makes up a past.
-    writers = {"delivery/report_store", "delivery/totals", "demo/traffic"}
+    # The front stores reports without Django's models.
+    writers = {"delivery/report_store", "delivery/totals"}
     assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}

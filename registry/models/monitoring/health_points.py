@@ -1,6 +1,6 @@
 """The history of an integration's health, for charts."""
 
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 from django.contrib.postgres.fields import ArrayField
@@ -12,6 +12,10 @@ from ..catalog import Environment
 RETENTION_BY_STEP = {60: timedelta(hours=2), 900: timedelta(hours=26), 7_200: timedelta(days=31)}
 """The lengths of intervals in seconds, and how long each is kept."""
 BUDGET_WINDOW = timedelta(days=30)
+
+
+def round_down(at: datetime, step_seconds: int) -> datetime:
+    return datetime.fromtimestamp(at.timestamp() // step_seconds * step_seconds, UTC)
 
 
 class HealthPoint(models.Model):

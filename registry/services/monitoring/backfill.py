@@ -1,0 +1,82 @@
+"""Stores past calls as if SDKs had reported them, for an integration with one contract and no history."""
+
+from bisect import bisect_right
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from itertools import pairwise
+
+from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.models import HealthPoint, Release, TrafficMinute, TrafficSnapshot, TrafficTotal
+from registry.models.live.instances import TRAFFIC_RETENTION
+from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP, round_down
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """The running totals at one time, and the breakers that were open since the previous sample."""
+
+    at: datetime
+    calls: int = 0
+    failures: int = 0
+    latency: tuple[int, ...] = (0,) * (len(LATENCY_BUCKETS_MS) + 2)
+    open_breakers: int = 0
+
+    @property
+    def totals(self) -> dict[str, int | list[int]]:
+        return {"calls": self.calls, "failures": self.failures, "latency": list(self.latency)}
+
+
+def has_reported_calls() -> bool:
+    return TrafficTotal.objects.exists()
+
+
+def store(release: Release, contract: str, samples: list[Sample], failure_times: list[datetime] | None) -> None:
+    """`failure_times` are those of the dead letters, if the integration has any."""
+    place = {"integration_id": release.integration_id, "environment_id": release.environment_id, "contract": contract}
+    last = samples[-1]
+    total = TrafficTotal.objects.create(**place, **last.totals, attempts=last.calls, failed_attempts=last.failures)
+    HealthPoint.objects.bulk_create(_build_points(total, samples, failure_times))
+    snapshots = []
+    for sample in samples:
+        if sample.at >= last.at - BUDGET_WINDOW - timedelta(days=1) and sample.at == round_down(sample.at, 3_600):
+            snapshots.append(TrafficSnapshot(total=total, at=sample.at, rejected=0, **sample.totals))
+    TrafficSnapshot.objects.bulk_create(snapshots)
+    minutes = []
+    for previous, sample in pairwise(samples):
+        if previous.at >= last.at - TRAFFIC_RETENTION:
+            calls = sample.calls - previous.calls
+            failures = sample.failures - previous.failures
+            minutes.append(TrafficMinute(**place, minute=previous.at, calls=calls, failures=failures))
+    TrafficMinute.objects.bulk_create(minutes)
+
+
+def _build_points(
+    total: TrafficTotal, samples: list[Sample], failure_times: list[datetime] | None
+) -> list[HealthPoint]:
+    times = [sample.at for sample in samples]
+    points: dict[tuple[int, datetime], HealthPoint] = {}
+    for sample in samples[1:]:
+        month_ago = samples[max(bisect_right(times, sample.at - BUDGET_WINDOW) - 1, 0)]
+        # A sample at the end of an interval still belongs to it.
+        sampled_at = sample.at - timedelta(microseconds=1)
+        for step_seconds, retention in RETENTION_BY_STEP.items():
+            starts_at = round_down(sampled_at, step_seconds)
+            if starts_at < times[-1] - retention:
+                continue
+            earlier = points.get((step_seconds, starts_at))
+            points[step_seconds, starts_at] = HealthPoint(
+                integration_id=total.integration_id,
+                environment_id=total.environment_id,
+                step_seconds=step_seconds,
+                starts_at=starts_at,
+                sampled_at=sampled_at,
+                calls=sample.calls,
+                failed=sample.failures,
+                latency=list(sample.latency),
+                month_calls=sample.calls - month_ago.calls,
+                month_failed=sample.failures - month_ago.failures,
+                open_breakers=max(sample.open_breakers, (earlier and earlier.open_breakers) or 0),
+                consumer_lag=None if failure_times is None else 0,
+                dead_letters=None if failure_times is None else bisect_right(failure_times, sample.at),
+            )
+    return list(points.values())
