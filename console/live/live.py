@@ -1,12 +1,12 @@
 """The live settings of one integration: the values in an environment, how to change them, and what instances report."""
 
 import json
-from collections import Counter
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from django.http import HttpResponse
 from django.shortcuts import render
+from django.utils import timezone
 from django_htmx.http import HttpResponseClientRefresh
 
 from console.charts import policy_picture
@@ -24,6 +24,7 @@ from registry.models.monitoring import minutes
 from registry.services.live import board, roll_backs, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.monitoring import effects
+from registry.telemetry.reported import add_minutes
 
 MAX_INSTANCES = 50
 MAX_ALERTS = 10
@@ -103,16 +104,16 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     for name, contract in selected.release.settings["contracts"].items() if selected.release else ():
         if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
             breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
-    minutes_by_contract = minutes.load(integration.pk, environment.pk)
+    minutes_by_contract = minutes.load(integration.pk, environment.pk, after=timezone.now() - timedelta(hours=1))
     contracts = []
     for name in sorted({*breakers, *minutes_by_contract}):
-        last_hour = minutes.keep_last_hour(minutes_by_contract.get(name, []))
-        sums: Counter[str] = Counter()
-        for minute in last_hour:
-            sums.update({counter: getattr(minute, counter) for counter in COUNTERS})
-        if sums or name in breakers:
-            action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
-            contracts.append((name, breakers.get(name, []), list(sums.items()), action_result))
+        last_hour = minutes_by_contract.get(name, [])
+        sums = []
+        if last_hour:
+            total = add_minutes(last_hour)
+            sums = [(counter, getattr(total, counter)) for counter in COUNTERS]
+        action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
+        contracts.append((name, breakers.get(name, []), sums, action_result))
     return {
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
         "caller_timeouts": caller_timeouts,

@@ -28,9 +28,10 @@ class Minute(NamedTuple):
         return is_failing_share(self.failed, self.attempted)
 
 
-def find_window_start(now_s: float) -> float:
-    """Reports are added up by the minute, so the window begins with a whole one."""
-    return (now_s - WINDOW_S) // 60 * 60
+def add_minutes(minutes: Sequence[Minute]) -> Minute:
+    """Return the sums of the counters of at least one minute."""
+    starts, *counters = zip(*minutes, strict=True)
+    return Minute(min(starts), *map(sum, counters))
 
 
 def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float = 0) -> Reading:

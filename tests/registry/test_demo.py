@@ -4,6 +4,7 @@ import dataclasses
 import io
 import json
 from collections.abc import Iterable
+from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -240,8 +241,8 @@ def test_demo_board_has_every_instance_state_and_pending_work(db: None) -> None:
     production = Release.objects.filter(integration=payments).in_force().get(environment__slug="production")
     states = board.count_uptake([production])[payments.pk, production.environment_id].counts
     assert states == {"on": 1, "behind": 1, "refused": 1, "silent": 1, "unknown": 1}
-    last_hour = minutes.keep_last_hour(minutes.load(payments.pk, production.environment_id)["payments-api"])
-    assert sum(bool(minute.calls) for minute in last_hour) >= 58
+    last_hour = minutes.load(payments.pk, production.environment_id, after=timezone.now() - timedelta(hours=1))
+    assert sum(bool(minute.calls) for minute in last_hour["payments-api"]) >= 58
     assert Override.objects.running().get().integration.slug == "orders-to-stock"
     assert Override.objects.to_review().get().integration.slug == "vans-to-app"
     assert ScheduledRelease.objects.waiting().get().environment.slug == "belgium"

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import Any, Self
 
 from django.db import models
@@ -18,6 +18,7 @@ from ..catalog import Environment
 from ..live.instances import REPORT_EVERY_SECONDS
 from ..sql import Sql
 from .alerts import REPEATED_WITHIN
+from .health_points import round_down
 
 ALL_ENVIRONMENTS = "*"
 SAMPLED_WITHIN = timedelta(seconds=150)
@@ -161,7 +162,8 @@ def _parse_observed(rows: list[Any]) -> dict[Place, Reading]:
 
 
 def find_window_start() -> datetime:
-    return datetime.fromtimestamp(reported.find_window_start(timezone.now().timestamp()), UTC)
+    """Reports are added up by the minute, so the window begins with a whole one."""
+    return round_down(timezone.now() - timedelta(seconds=WINDOW_S), 60)
 
 
 def select_health(environment: str = "") -> dict[str, Sql]:

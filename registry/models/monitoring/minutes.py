@@ -4,8 +4,6 @@ from collections import defaultdict
 from collections.abc import Iterable
 from datetime import datetime
 
-from django.utils import timezone
-
 from registry.telemetry.reported import Minute
 
 from .traffic import ProcessTotal, TrafficMinute
@@ -15,10 +13,12 @@ MinutesByContract = dict[str, list[Minute]]
 
 
 def load_many(
-    integration_ids: Iterable[int], environment_ids: Iterable[int]
+    integration_ids: Iterable[int], environment_ids: Iterable[int], *, after: datetime | None = None
 ) -> dict[tuple[int, int], MinutesByContract]:
     """Return the minutes by the IDs of integration and environment. Any pair of them can be looked up."""
     rows = TrafficMinute.objects.filter(integration__in=integration_ids, environment__in=environment_ids)
+    if after:
+        rows = rows.filter(minute__gt=after)
     columns = ("integration", "environment", "contract", "minute", *Minute._fields[1:])
     by_place: dict[tuple[int, int], MinutesByContract] = defaultdict(dict)
     for integration_id, environment_id, contract, minute, *counts in rows.order_by("-minute").values_list(*columns):
@@ -26,13 +26,8 @@ def load_many(
     return by_place
 
 
-def load(integration_id: int, environment_id: int) -> MinutesByContract:
-    return load_many([integration_id], [environment_id])[integration_id, environment_id]
-
-
-def keep_last_hour(minutes: Iterable[Minute]) -> list[Minute]:
-    start_s = timezone.now().timestamp() - 3_600
-    return [minute for minute in minutes if minute.starts_s > start_s]
+def load(integration_id: int, environment_id: int, *, after: datetime | None = None) -> MinutesByContract:
+    return load_many([integration_id], [environment_id], after=after)[integration_id, environment_id]
 
 
 def prune(before: datetime, *, silent_since: datetime) -> None:

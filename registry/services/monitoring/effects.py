@@ -9,7 +9,7 @@ from registry.design.quantities.plurals import format_count
 from registry.models import Release
 from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.telemetry.current import WINDOW_S
-from registry.telemetry.reported import Minute, find_failing_since, read_minutes
+from registry.telemetry.reported import Minute, add_minutes, find_failing_since, read_minutes
 
 ACTIONS = (Release.Kind.OVERRIDDEN, Release.Kind.OVERRIDE_ENDED, Release.Kind.ROLLED_BACK)
 COMPARED_FOR = timedelta(hours=1)
@@ -76,9 +76,9 @@ def _compare_requests(before: Sequence[Minute], since: Sequence[Minute]) -> str:
     """The periods differ in length, so the requests are given for the same number of calls."""
     figures = []
     for period, minutes in (("before", before), ("since", since)):
-        if attempted := sum(minute.attempted for minute in minutes):
-            retries = 100 * sum(minute.retries for minute in minutes) / attempted
-            requests = retries + 100 * sum(minute.calls for minute in minutes) / attempted
+        if minutes and (total := add_minutes(minutes)).attempted:
+            retries = 100 * total.retries / total.attempted
+            requests = retries + 100 * total.calls / total.attempted
             figures.append(f"{requests:.0f} {period} (retries: {retries:.0f})")
     if not figures:
         return ""

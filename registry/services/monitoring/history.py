@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from decimal import Decimal
 from itertools import accumulate, chain, product
 
@@ -13,7 +13,7 @@ from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Environment, HealthPoint, Integration, Release
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import SAMPLED_WITHIN
-from registry.models.monitoring.health_points import RETENTION_BY_STEP
+from registry.models.monitoring.health_points import RETENTION_BY_STEP, round_down
 from registry.telemetry.current import SDK
 from registry.telemetry.reported import read_minutes
 from registry.telemetry.wording import format_period
@@ -133,15 +133,16 @@ def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> d
     now = timezone.now()
     environments = list(Environment.objects.all())
     budgets = load_budgets(integration, allowed_share)
-    sampled = load_calls(integration.pk, now - timedelta(hours=1), now)
-    reported = minutes.load_many([integration.pk], [environment.pk for environment in environments])
+    start = now - timedelta(hours=1)
+    sampled = load_calls(integration.pk, start, now)
+    reported = minutes.load_many([integration.pk], [environment.pk for environment in environments], after=start)
     recent_points = list(_select_points(integration.pk, 60).filter(starts_at__gte=now - SAMPLED_WITHIN))
     values_by_environment = {}
     for environment in environments:
         values: Values = {"budget_percent": budgets.get(environment.pk)}
         if calls := sampled.get(environment.pk):
             values |= calls.traffic | {"count": calls.count, "failed": calls.failed}
-        last_hour = minutes.keep_last_hour(chain.from_iterable(reported[integration.pk, environment.pk].values()))
+        last_hour = list(chain.from_iterable(reported[integration.pk, environment.pk].values()))
         if last_hour and (calls is None or calls.source == SDK):
             # Samples lack the first calls after a pause.
             reading = read_minutes(last_hour)
@@ -159,8 +160,7 @@ def load(integration: Integration, environment: Environment, period: Period, all
     `allowed_share` is the share of calls that may fail.
     """
     step = timedelta(seconds=period.step_seconds)
-    now_seconds = int(timezone.now().timestamp())
-    last_start = datetime.fromtimestamp(now_seconds - now_seconds % period.step_seconds, UTC)
+    last_start = round_down(timezone.now(), period.step_seconds)
     starts = [last_start - step * age for age in reversed(range(period.length // step))]
     points = _select_points(integration.pk, period.step_seconds).filter(environment=environment)
     points = points.filter(starts_at__range=(starts[0] - step, last_start))
@@ -180,9 +180,8 @@ def _fill_gaps(
 ) -> None:
     """After a pause of the SDKs, as between the runs of a script, there is no earlier sample to subtract."""
     minutes_by_start = defaultdict(list)
-    for contract_minutes in reported.values():
-        for minute in contract_minutes:
-            minutes_by_start[minute.starts_s].append(minute)
+    for minute in chain.from_iterable(reported.values()):
+        minutes_by_start[minute.starts_s].append(minute)
     starts = list(values_by_time)
     if values_by_time[starts[-2]]["calls"] is not None and starts[-1] not in sources_by_time:
         starts.pop()  # Its sample is still to come.

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
-from django.db.models import OuterRef, Q
+from django.db.models import OuterRef
 from django.utils import timezone
 
 from registry.formats.monitoring.alerts import ERROR_ALERTS
@@ -232,13 +232,9 @@ def group_by_provider(callers: Iterable[Caller], preferred: Environment | None =
     return outages
 
 
-def _match_callers(callers: list[Caller]) -> Q:
-    integration_ids = {caller.integration.pk for caller in callers}
-    return Q(integration__in=integration_ids, environment__in={caller.environment.pk for caller in callers})
-
-
 def _add_releases(callers: list[Caller]) -> None:
-    releases = Release.objects.filter(_match_callers(callers)).in_force()
+    releases = Release.objects.filter(integration__in={caller.integration.pk for caller in callers})
+    releases = releases.filter(environment__in={caller.environment.pk for caller in callers}).in_force()
     by_place = {(release.integration_id, release.environment_id): release for release in releases}
     for caller in callers:
         caller.release = by_place.get((caller.integration.pk, caller.environment.pk))
