@@ -7,9 +7,11 @@ from django.urls import reverse
 
 from console.inbox.action_rows import NEWS, ActionRow, get_page
 from console.inbox.pending_rows import MAX_ROWS
+from console.inbox.upkeep_tasks import select_stuck_reviews
 from console.notifications import notices
 from registry.design.quantities.plurals import format_count
 from registry.models import Notice
+from registry.support.page_paths import find_integration_slug
 
 MAX_RECENT = 5
 REQUEST_KINDS = (
@@ -37,7 +39,7 @@ def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages
     """Return what is unread and the latest of the rest. Of the steps of a review, only the last is news."""
     covered_pages = set(task_pages)
     rows: list[ActionRow] = []
-    for notice in sorted(latest_notices, key=lambda notice: notice.at, reverse=True):
+    for notice in sorted(_drop_mended_reviews(latest_notices), key=lambda notice: notice.at, reverse=True):
         page = get_page(notice.url)
         is_outdated = notice.kind in STEP_KINDS and page in covered_pages
         is_old = notice.read_at is not None and len(rows) >= MAX_RECENT
@@ -46,6 +48,13 @@ def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages
         rows.append(notices.describe(notice))
         covered_pages.add(page)
     return [*rows[:MAX_ROWS], *(change for change in changes if get_page(change.url) not in covered_pages)]
+
+
+def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:
+    slugs = {notice: find_integration_slug(notice.url) for notice in latest_notices if notice.kind == "review.stuck"}
+    stuck_reviews = select_stuck_reviews().filter(integration__slug__in=slugs.values())
+    stuck_slugs = {review.integration.slug for review in stuck_reviews}
+    return [notice for notice in latest_notices if notice not in slugs or slugs[notice] in stuck_slugs]
 
 
 def describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:

@@ -86,7 +86,7 @@ def render_versions(integration: Integration) -> SafeString:
         state = "live" if len(environments) == 1 else f"live in {' and '.join(names)}"
         links.append((f"{design_url}?revision={version}", version, state))
     if in_force and in_force.version not in environments:
-        state = "was live" if integration.state == Integration.State.RETIRED else "approved"
+        state = "last approved" if integration.state == Integration.State.RETIRED else "approved"
         links.append((f"{design_url}?revision={in_force.version}", in_force.version, state))
     if current and current.state == Revision.State.IN_REVIEW:
         links.append((reverse("review", args=[integration.slug]), current.version, "in review"))

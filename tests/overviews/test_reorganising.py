@@ -236,9 +236,37 @@ def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, 
     browser = browse(ada)
     move_back = MOVE | {"target": "payments"}
     assert "(payments)" not in text(browser.get("/reorganise/"))
+    assert "Payments" not in text(browser.get(f"/people/{bea.pk}/"))
     assert "was merged into billing" in text(browser.get("/reorganise/", move_back))
     assert "was merged into Billing" in text(browser.get("/integrations/?team=payments"))
     page = text(browser.get(f"/integrations/{review.integration.slug}/review/"))
     assert "was merged into another team" in page and "Name a lead" not in page
     entries.save_team(slug="payments", name="Payments", leads=[bea], by=ada)
     assert "preview" in browser.get("/reorganise/", move_back).context
+
+
+@pytest.mark.parametrize("cause", ["merger", "no lead", "one lead for both sides", "signed in the other role"])
+def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, bea, cora, paul, zoe, cause):
+    browser = browse(ada)
+
+    def is_stuck():
+        return "This review can't finish" in text(browser.get(f"/integrations/{review.integration.slug}/review/"))
+
+    obstacles.check_due()
+    if cause == "merger":
+        reorganise(ada, MERGE)
+    elif cause == "no lead":
+        people.set_active(paul, is_active=False, by=ada)
+    elif cause == "one lead for both sides":
+        reorganise(ada, LEAVE | {"target": "cora"})
+    else:
+        Membership.objects.create(person=paul, team=cora.memberships.get().team, is_lead=True)
+        reviews.sign(review, role="consumer_lead", by=paul, password="paul", seen_hash=review.content_hash)
+    obstacles.check_due()
+    inbox = text(browser.get("/"))
+    assert is_stuck() and "Its review can't finish" in inbox
+    reviews.restart(review, by=ada, reason="To mend it.")
+    is_still_stuck = is_stuck()
+    assert ("A restart alone won't help" in inbox) == is_still_stuck
+    for page in ("/", "/problems/"):
+        assert ("can't finish" in text(browser.get(page)).lower()) == is_still_stuck

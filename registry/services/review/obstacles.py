@@ -3,11 +3,11 @@
 from datetime import timedelta
 
 from django.db import transaction
-from django.db.models import F, Q
+from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
-from registry.models import Event, Review, ReviewCheck, Role
-from registry.services import coverage, locks
+from registry.models import Event, Review, ReviewCheck, Role, SignOff
+from registry.services import coverage, locks, requirements
 from registry.services.notifications import review_notices
 from registry.services.signers import list_signers
 
@@ -37,21 +37,38 @@ def find(review: Review) -> str:
     if sentences and not review.submitted_by.is_active:
         # A restarted review would need the author's signature again.
         sentences.append(AUTHOR_HAS_LEFT)
-    elif sentences:
+    elif sentences and _can_finish_after_restart(review):
         sentences.append("An administrator can restart it with today's teams, or add someone who can sign.")
+    elif sentences:
+        sentences.append("An administrator has to add someone who can sign. A restart alone won't help.")
     return " ".join(sentences)
 
 
+def _can_finish_after_restart(review: Review) -> bool:
+    new_round = Review(
+        integration=review.integration,
+        revision=review.revision,
+        document=review.document,
+        format=review.format,
+        submitted_by=review.submitted_by,
+        requirement=requirements.decide_requirement(review.integration.in_force, review.revision, review.submitted_by),
+    )
+    return not coverage.assess(new_round, list_signers(new_round, new_round.minimums)).shortages
+
+
 def check_due() -> None:
-    """Check the reviews that weren't checked since people or teams last changed. Safe to run concurrently."""
+    """Check the reviews that weren't checked since people, teams or their signatures changed. Safe to run twice."""
     ReviewCheck.objects.exclude(review__in=Review.objects.open()).delete()
     cutoff = timezone.now() - MAX_UNCHECKED
     changes = Event.objects.filter(kind__in=PEOPLE_EVENTS, at__gt=cutoff).order_by("-at")
     cutoff = changes.values_list("at", flat=True).first() or cutoff
-    due = Review.objects.open().filter(Q(last_check=None) | Q(last_check__checked_at__lt=cutoff))
-    for key in due.order_by(F("last_check__checked_at").asc(nulls_first=True)).values_list("pk", flat=True)[
-        :MAX_PER_RUN
-    ]:
+    checked_at = OuterRef("last_check__checked_at")
+    signatures = SignOff.objects.filter(
+        Q(signed_at__gt=checked_at) | Q(voided_at__gt=checked_at), review=OuterRef("pk")
+    )
+    due = Review.objects.open().filter(Q(last_check=None) | Q(last_check__checked_at__lt=cutoff) | Exists(signatures))
+    due = due.order_by(F("last_check__checked_at").asc(nulls_first=True))
+    for key in due.values_list("pk", flat=True)[:MAX_PER_RUN]:
         check(key)
 
 

@@ -35,7 +35,7 @@ from registry.services.authoring.revisions import format_subject
 from registry.services.live import promotions, releases, schedules
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import review_notices
-from registry.services.review import deprecations, grouping, pending, submitting, threads
+from registry.services.review import deprecations, grouping, obstacles, pending, submitting, threads
 from registry.services.validation import clean_text
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
@@ -215,6 +215,7 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     events.record("review.restarted", by=by, integration=integration, subject=format_subject(revision), data=event_data)
     review_notices.notify_review_restarted(old_round)
     review_notices.notify_review_opened(new_round)
+    obstacles.check(new_round.pk)
     return new_round
 
 
