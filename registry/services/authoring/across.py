@@ -99,10 +99,13 @@ def list_findings(revision: Revision, record: DesignRecord) -> list[Finding]:
     findings = check_across(in_force, own_facts, record)
     is_binding = bool(with_older) and Compatibility.are_wider_checks_binding()
     for landscape in with_older:
-        keys = {finding.key for finding in findings}
+        positions = {finding.key: position for position, finding in enumerate(findings)}
         for finding in check_across(landscape, own_facts, record):
-            if finding.key not in keys:
+            position = positions.get(finding.key)
+            if position is None:
                 findings.append(older_versions.rate(finding, is_binding=is_binding))
+            else:
+                findings[position] = older_versions.join(findings[position], finding)
     return findings
 
 

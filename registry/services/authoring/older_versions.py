@@ -8,6 +8,7 @@ from registry.design.rules import Owner
 from registry.models import Revision
 
 VersionKey = tuple[str, str]
+LEAD_IN = "With an older version that is still live:"
 
 
 def get_key(owner: Owner) -> VersionKey:
@@ -34,7 +35,14 @@ def list_combinations(owners: Iterable[Owner]) -> list[set[VersionKey]]:
 
 def rate(finding: Finding, *, is_binding: bool) -> Finding:
     """Return a finding that only an older version causes, as it is reported."""
-    explained = replace(finding, message=f"With an older version that is still live: {finding.message}")
+    explained = replace(finding, message=f"{LEAD_IN} {finding.message}")
     if is_binding:
         return explained
     return replace(explained, severity=Severity.HINT)
+
+
+def join(finding: Finding, older: Finding) -> Finding:
+    """Add what an older version makes of the same finding, since its figures can be worse."""
+    if older.message in finding.message:
+        return finding
+    return replace(finding, message=f"{finding.message} {LEAD_IN} {older.message}")

@@ -53,10 +53,14 @@ def _list_findings() -> list[CrossFinding]:
     findings = survey(facts for key, facts in facts_by_key.items() if key in in_force)
     is_binding = bool(with_older) and Compatibility.are_wider_checks_binding()
     for keys in with_older:
-        reported = {(entry.slug, entry.finding.key) for entry in findings}
+        positions = {(entry.slug, entry.finding.key): position for position, entry in enumerate(findings)}
         for entry in survey(facts for key, facts in facts_by_key.items() if key in keys):
-            if (entry.slug, entry.finding.key) not in reported:
+            position = positions.get((entry.slug, entry.finding.key))
+            if position is None:
                 findings.append(replace(entry, finding=older_versions.rate(entry.finding, is_binding=is_binding)))
+            else:
+                reported = findings[position]
+                findings[position] = replace(reported, finding=older_versions.join(reported.finding, entry.finding))
     return sorted(findings, key=lambda entry: list(Severity).index(entry.finding.severity))
 
 

@@ -10,8 +10,8 @@ from hypothesis import given
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
 from registry.design.rules import Owner, collect_facts
-from registry.models import IndexedContract, Integration, Person, Review, Revision
-from registry.services.authoring import across, integrations, lifecycle, revisions
+from registry.models import Environment, IndexedContract, Integration, Person, Review, Revision, SurveyFinding
+from registry.services.authoring import across, integrations, lifecycle, revisions, surveys
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
 from tests import landscape as sample
@@ -74,6 +74,24 @@ def test_version_in_force_is_compared_instead_of_a_later_draft(
     [finding] = list_cross_findings(above)
     assert [(other.title, other.state) for other in finding.others] == [("1.0 of orders-to-payments", "approved")]
     assert list_cross_findings(approved) == []
+
+
+def test_a_milder_approval_does_not_hide_the_figures_of_production(approved, catalog, ann, sign):
+    content = build_document("api", "shop", "order-service", retry={"max_retries": 5}, timeouts={"total_ms": 30_000})
+    above = integrations.create(name="Shop to orders", slug="shop-to-orders", document=content, by=ann)
+    staging = catalog.environments["staging"]
+    Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
+    draft = revisions.start_draft(approved, by=ann)
+    document = sample.build_document()
+    document["contracts"][0]["policy"]["retry"]["max_retries"] = 1
+    draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
+    review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Fewer", justification="Agreed")
+    sign(review, "author", "consumer_lead", "provider_lead", "platform", "approver")
+    surveys.run()
+    [finding] = list_cross_findings(above)
+    for message in (finding.message, SurveyFinding.objects.get().message):
+        assert message.startswith("6 attempts × 2 = 12 calls")
+        assert "still live: 6 attempts × 3 = 18 calls" in message
 
 
 def test_retired_integration_is_not_compared(above: Integration, integration: Integration, ann: Person) -> None:
