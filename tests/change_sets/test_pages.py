@@ -144,6 +144,18 @@ def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
     assert (contract.provider, {row.url for row in contract.base_urls}) == ("bank", {NEW_URL})
 
 
+def test_author_and_signers_learn_that_a_replaced_systems_url_stays(ann, ada, zoe, catalog):
+    entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
+    old_url = landscape.build_document()["contracts"][0]["base_urls"][0]["url"]
+    browse(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
+    cells = [name for name, value in list_cells(ann).items() if not value]
+    assert "still go to" not in text(send_preview(ann, "check/", **dict.fromkeys(cells, NEW_URL)))
+    warning = f"calls still go to the URL of payment-service: {old_url}"
+    assert warning in text(send_preview(ann, "check/", **{cells[0]: old_url}))
+    send_preview(ann)
+    assert warning in text(open_page(zoe))
+
+
 def test_equal_warnings_take_one_justification_and_violators_one_value(ann, cora, paul, ivy, zoe):
     HouseRule.objects.create(slug="few-retries", definition=FEW_RETRIES | {"severity": "warning"})
     start(ann, values={"contracts[*].policy.retry.max_retries": 3})

@@ -58,7 +58,7 @@ def summarize(before: DesignRecord | None, after: DesignRecord, verdict: Verdict
     for change in other_changes:
         lines += _describe(change, old, after)
     lines = _name_operations_by_route(lines, (*after.contracts, *old.contracts))
-    risks = [*verdict.breaking, *verdict.not_compared]
+    risks = [*verdict.breaking, *verdict.not_compared, *_iter_unmoved_urls(old, after)]
     if before:
         risks += [str(effect) for effect in assess(before, after, ()) if effect.verdict == "worse"]
     if len(old.contracts) <= 1 and len(after.contracts) == 1:
@@ -72,6 +72,19 @@ def summarize(before: DesignRecord | None, after: DesignRecord, verdict: Verdict
         is_first_version=before is None,
         has_files=old.attachments != after.attachments or bool(verdict.changed_descriptions),
     )
+
+
+def _iter_unmoved_urls(before: DesignRecord, after: DesignRecord) -> Iterator[str]:
+    """No line shows a URL that stays when its provider is replaced. Behind a gateway, that can be right."""
+    old_contracts = index_contracts(before)
+    for path, contract in index_contracts(after).items():
+        old = old_contracts.get(path)
+        if old is None or old.provider in (None, contract.provider):
+            continue
+        old_urls = {row.url.rstrip("/") for row in old.base_urls if row.url}
+        for row in contract.base_urls:
+            if row.url and row.url.rstrip("/") in old_urls:
+                yield f"In {row.environment}, calls still go to the URL of {old.provider}: {row.url}"
 
 
 def _extract_swaps(changes: list[Change], before: DesignRecord, after: DesignRecord) -> tuple[list[Line], list[Change]]:
