@@ -77,8 +77,6 @@ def test_version_in_force_is_compared_instead_of_a_later_draft(
 
 
 def test_a_milder_approval_does_not_hide_the_figures_of_production(approved, catalog, ann, sign):
-    content = build_document("api", "shop", "order-service", retry={"max_retries": 5}, timeouts={"total_ms": 30_000})
-    above = integrations.create(name="Shop to orders", slug="shop-to-orders", document=content, by=ann)
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
     draft = revisions.start_draft(approved, by=ann)
@@ -87,6 +85,8 @@ def test_a_milder_approval_does_not_hide_the_figures_of_production(approved, cat
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Fewer", justification="Agreed")
     sign(review, "author", "consumer_lead", "provider_lead", "platform", "approver")
+    content = build_document("api", "shop", "order-service", retry={"max_retries": 5}, timeouts={"total_ms": 30_000})
+    above = integrations.create(name="Shop to orders", slug="shop-to-orders", document=content, by=ann)
     surveys.run()
     [finding] = list_cross_findings(above)
     for message in (finding.message, SurveyFinding.objects.get().message):
