@@ -106,6 +106,8 @@ def write(visitor):
 @pytest.mark.parametrize("start_browser", [start_firefox, start_webkit])
 @pytest.mark.usefixtures("draft")
 @pytest.mark.filterwarnings("ignore:setting remote_server_addr:DeprecationWarning")
+# Selenium leaves the answer to its request for a shutdown open, which Python 3.14 reports.
+@pytest.mark.filterwarnings("ignore:Implicitly cleaning up <HTTPError:ResourceWarning")
 def test_a_record_is_written_discussed_and_signed(start_browser, live_server, monkeypatch):
     with start_browser(monkeypatch) as driver:
         visitor = Visitor(driver, live_server.url)
