@@ -4,10 +4,11 @@ from typing import Any
 
 import redis
 from django.conf import settings
+from django.db.models import Subquery
 
 from registry.demo import switchboard
 from registry.demo.access_file import build_url
-from registry.models import Environment, Observation, Person, Survey, TelemetryServer
+from registry.models import Environment, LivePeriod, Observation, Person, Survey, TelemetryServer
 
 MAX_COUNT = 999
 
@@ -15,7 +16,9 @@ MAX_COUNT = 999
 def describe(environments: list[Environment], *, by: Person) -> dict[str, Any]:
     """`environments` come with their telemetry servers, which external people don't see."""
     gaps = Observation.objects.current().filter(state=Observation.State.NOT_OBSERVED)
-    context = {"survey": Survey.objects.first(), "gap_count": gaps[: MAX_COUNT + 1].count(), "most": MAX_COUNT}
+    last_release = LivePeriod.objects.order_by("-id").values("started_at")[:1]
+    survey = Survey.objects.annotate(released_at=Subquery(last_release)).first()
+    context = {"survey": survey, "gap_count": gaps[: MAX_COUNT + 1].count(), "most": MAX_COUNT}
     if by.is_restricted:
         return context
     servers = [place.telemetry_server for place in environments if hasattr(place, "telemetry_server")]

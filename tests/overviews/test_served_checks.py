@@ -93,7 +93,9 @@ def test_rules_see_an_older_version_while_it_is_live(company, ada):
 
     assert check() == ({"hint"}, 2)
     company.promote("first")
+    assert "from before the last release" in text(browse(ada).get("/problems/"))
     assert check() == (set(), 1)
+    assert "from before the last release" not in text(browse(ada).get("/problems/"))
 
 
 @pytest.mark.slow
