@@ -199,6 +199,13 @@ def test_a_handover_omits_a_review_that_is_stuck_for_another_team(review, ada, b
     assert reorganise(ada, LEAVE).reviews == []
 
 
+def test_a_late_handover_says_that_the_successor_cannot_sign(review, ada, bea, paul, zoe, sign):
+    sign(review, "consumer_lead")
+    people.set_active(paul, is_active=False, by=ada)
+    [(_, obstacle)] = reorganise(ada, LEAVE | {"target": "cora"}).reviews
+    assert "for payments" in obstacle
+
+
 def test_a_handover_names_only_the_roles_that_the_successor_lacks(ada, bea, paul):
     paul.groups.add(landscape.get_group("approvers"))
     effects = browse(ada).get("/reorganise/", LEAVE).context["preview"].effects

@@ -162,7 +162,7 @@ def notify_review_withdrawn(review: Review) -> None:
 
 
 def notify_review_restarted(old_round: Review) -> None:
-    action = f"started a new round of {_format_name(old_round)}."
+    action = f"started a new round of {old_round.integration.name}."
     _notify_round_ended(old_round, _select_authors(old_round), "review.restarted", "Restarted", action)
 
 

@@ -80,8 +80,11 @@ def build(change: Change, *, by: Person) -> Preview:
     )
     earlier_obstacles = {}
     if isinstance(change, Leaving):
-        # A review that is stuck in the same way with the leaver is no result of the handover.
-        earlier_obstacles = {review.pk: obstacles.find(review) for review in open_reviews}
+        # A review that is stuck already, because of other teams, is no matter of the handover.
+        for review in open_reviews:
+            short_teams = {slug for shortage in obstacles.list_shortages(review) for slug in shortage.teams}
+            if short_teams.isdisjoint(team.slug for team in teams):
+                earlier_obstacles[review.pk] = obstacles.find(review)
     with events.postpone() as postponed_events:
         change.carry_out(by=by)
         postponed_events.clear()

@@ -28,7 +28,7 @@ PEOPLE_EVENTS = (
 def find(review: Review) -> str:
     """Return why the review can't finish and what to do, or ""."""
     sentences = []
-    for shortage in coverage.assess(review, list_signers(review, review.minimums)).shortages:
+    for shortage in list_shortages(review):
         if Role.AUTHOR in shortage.roles:
             return AUTHOR_HAS_LEFT
         roles = " and ".join(role.label.lower() for role in shortage.roles)
@@ -44,6 +44,10 @@ def find(review: Review) -> str:
     return " ".join(sentences)
 
 
+def list_shortages(review: Review) -> list[coverage.Shortage]:
+    return coverage.assess(review, list_signers(review, review.minimums)).shortages
+
+
 def _can_finish_after_restart(review: Review) -> bool:
     new_round = Review(
         integration=review.integration,
@@ -53,7 +57,7 @@ def _can_finish_after_restart(review: Review) -> bool:
         submitted_by=review.submitted_by,
         requirement=requirements.decide_requirement(review.integration.in_force, review.revision, review.submitted_by),
     )
-    return not coverage.assess(new_round, list_signers(new_round, new_round.minimums)).shortages
+    return not list_shortages(new_round)
 
 
 def check_due() -> None:
