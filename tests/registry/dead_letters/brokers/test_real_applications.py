@@ -125,7 +125,8 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
         incident.pick_queue(queues, listed=":orders-dlt")
         incident.collect(5)
 
-        letter, page = incident.find("A-1042", "No exchange rate for order A-1042")
+        # The order's digits are a part of the masked address, so the error hides them.
+        letter, page = incident.find("A-1042", "No exchange rate for order A-•")
         assert '"currency": "CHF"' in page and "customer1042@" not in page
         assert "of orders failed in billing" in text(incident.get_plan(letter))
 
