@@ -4,18 +4,26 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
-from django.db.models import Exists, OuterRef, Value
+from django.db.models import CharField, Exists, OuterRef, Value
 from django.utils import timezone
 
 from console.integration import status
-from registry.models import IndexedParty, InstanceReport, Integration, Release
+from registry.models import IndexedContract, IndexedParty, InstanceReport, Integration, LivePeriod, Release
 from registry.models.authoring.integration_columns import select_overview_value, select_party_systems
 from registry.models.live_periods import is_live
 from registry.models.monitoring import measurements
+from registry.models.sql import ExistsForRow, Sql
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
 
 MAX_LISTED = 100
 MAX_PARTIES = 1_000
+_INHERITED_URL = """
+    SELECT min(rtrim(served ->> 'url', '/'))
+    FROM jsonb_path_query({}, '$.contracts[*].base_urls[*]') served, registry_revision earlier,
+        jsonb_path_query(earlier.document, '$.contracts[*]') contract,
+        jsonb_path_query(contract, '$.base_urls[*]') former
+    WHERE served ->> 'environment' = {} AND earlier.integration_id = {} AND earlier.id < {}
+        AND contract ->> 'provider' = {} AND rtrim(served ->> 'url', '/') = rtrim(former ->> 'url', '/')"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,3 +72,16 @@ def list_still_called(system_slug: str) -> list[Integration]:
     retired = Integration.objects.filter(state=Integration.State.RETIRED, pk__in=last_releases.values("integration"))
     called = retired.annotate(callers=ArraySubquery(callers.order_by().union(measured.order_by())))
     return list(called.exclude(callers=[]).only("slug", "name")[:MAX_LISTED])
+
+
+def list_inherited_urls(system_slug: str, environment: str = "") -> list[Any]:
+    """Return where another provider has replaced the system, but its URL is still served. By default, in production."""
+    provided = IndexedContract.objects.filter(provider_slug=system_slug)
+    periods = LivePeriod.objects.now(environment).filter(integration__in=provided.values("revision__integration"))
+    periods = periods.exclude(ExistsForRow(provided.filter(revision=OuterRef("revision"))))
+    if not environment:
+        periods = periods.filter(environment__is_production=True)
+    arguments = ("revision__document", "environment__slug", "integration", "revision", Value(system_slug))
+    rows = periods.annotate(url=Sql(_INHERITED_URL, *arguments, output_field=CharField())).filter(url__isnull=False)
+    columns = ("integration__name", "integration__slug", "environment__name", "url")
+    return list(rows.order_by(*columns).values_list(*columns, named=True).distinct()[:MAX_LISTED])

@@ -70,6 +70,7 @@ def show(request: PageRequest, slug: str) -> HttpResponse:
         "planned": _list_planned(slug, filters, direct),
         "is_complete": is_complete,
         "still_called": appearances.list_still_called(slug),
+        "inherited_urls": appearances.list_inherited_urls(slug, filters.environment),
     }
     return render(request, "console/catalog/downtime.html", context)
 

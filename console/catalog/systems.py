@@ -76,6 +76,7 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
         "sides": (("provider", "Provides", provides), ("consumer", "Uses", consumes)),
         "planned": [*will_provide, *will_consume],
         "still_called": appearances.list_still_called(slug),
+        "inherited_urls": appearances.list_inherited_urls(slug),
         "other_teams": differing.values_list("team_slug", flat=True).distinct(),
         "most": MAX_USES,
         "contracts": _list_live_and_planned(

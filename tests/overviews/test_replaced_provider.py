@@ -6,6 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.models import paginate
+from tests import landscape
 from tests.console.browsing import browse, text
 from tests.overviews import judge
 from tests.overviews.company import Company, Design, build_document
@@ -79,3 +80,25 @@ def test_retiring_names_the_live_parties(company, ann):
     company.approve("first", NEW)
     page = text(browse(ann).get("/integrations/first/retire/"))
     assert "alpha uses beta in Production" in page and "alpha uses gamma in Staging" in page
+
+
+def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monkeypatch):
+    browser, url = browse(ann), "https://payments.example.com/v1"
+
+    def read_pages():
+        return [text(browser.get(path)) for path in ("/systems/beta/", "/systems/beta/down/")]
+
+    company.approve("first", NEW)
+    assert "still serves" not in " ".join(read_pages())
+    assert "Staging still serves" in text(browser.get("/systems/beta/down/?environment=staging"))
+    company.promote("first")
+    system, downtime = read_pages()
+    assert "switched off? Ask first" in system and "Nothing that is live" not in downtime
+    assert f"Production still serves this system's URL: {url}" in downtime
+    document = landscape.build_document()
+    document["contracts"][0]["base_urls"][-1]["url"] = "https://gamma.example.com"
+    monkeypatch.setattr(landscape, "build_document", lambda: document)
+    company.approve("first", NEW)
+    company.promote("first")
+    system, downtime = read_pages()
+    assert "switched off? Yes" in system and "Nothing that is live" in downtime

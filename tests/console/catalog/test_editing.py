@@ -231,6 +231,6 @@ def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integr
     for number in range(30):
         document = landscape.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
         integrations.create(name=f"Number {number}", slug=f"n-{number}", document=document, by=ann)
-    for name, slug, max_queries in (("system", "order-service", 20), ("team", "checkout", 15)):
+    for name, slug, max_queries in (("system", "order-service", 21), ("team", "checkout", 15)):
         with QueryLimit(max_queries):
             by_ann.get(reverse(name, args=[slug]))
