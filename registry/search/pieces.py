@@ -112,10 +112,10 @@ class Row:
     digest: str
 
 
-def build_rows(name: str, slug: str, record: DesignRecord) -> list[Row]:
-    """Return the search entries for an integration and its record."""
+def build_rows(name: str, slug: str, record: DesignRecord, new_teams: Iterable[str] = ()) -> list[Row]:
+    """Return the search entries for an integration and its record. `new_teams` have taken over one of its parties."""
     record = secret_text.change_texts(record, secret_text.mask_unfinished)
-    marks = _list_marks(record)
+    marks = _list_marks(record, new_teams)
     first_pieces = islice(iter_pieces(name, slug, record), MAX_PIECES)
     rows = [build_row(piece, context=f"{name}\n{slug}", marks=marks) for piece in first_pieces]
     return list({row.pointer: row for row in rows}.values())
@@ -153,13 +153,14 @@ def iter_pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
     yield from (piece for piece in children if piece.lines or piece.pointer not in SECTIONS)
 
 
-def _list_marks(record: DesignRecord) -> list[str]:
+def _list_marks(record: DesignRecord, new_teams: Iterable[str]) -> list[str]:
     """Return the values by which a search can be filtered."""
     filters: list[tuple[str, str | None]] = [
         ("type", record.overview.type),
         ("criticality", record.overview.criticality),
     ]
     filters += [("team", party.team) for party in record.parties]
+    filters += [("team", team) for team in new_teams]
     filters += [("system", party.system) for party in record.parties]
     return list(dict.fromkeys(f"@{name}={value}" for name, value in filters if value))
 

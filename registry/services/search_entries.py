@@ -25,7 +25,9 @@ WHERE NOT EXISTS (SELECT FROM registry_searchword WHERE text = word)
 
 def rewrite(integration: Integration, record: DesignRecord) -> None:
     """Update the search entries of an integration from its newest record."""
-    _replace(integration, pieces.build_rows(integration.name, integration.slug, record))
+    handovers = integration.handovers.filter(system_slug__in=[party.system or "" for party in record.parties])
+    new_teams = sorted(handovers.values_list("team_slug", flat=True))
+    _replace(integration, pieces.build_rows(integration.name, integration.slug, record, new_teams))
 
 
 @transaction.atomic

@@ -277,3 +277,11 @@ def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, be
     assert ("A restart alone won't help" in inbox) == is_still_stuck
     for page in ("/", "/problems/"):
         assert ("can't finish" in text(browser.get(page)).lower()) == is_still_stuck
+
+
+def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_capture_on_commit_callbacks):
+    browser = browse(ada)
+    assert approved.name not in text(browser.get("/search/?q=team:billing"))
+    with django_capture_on_commit_callbacks(execute=True):
+        reorganise(ada, MERGE)
+    assert approved.name in text(browser.get("/search/?q=team:billing"))

@@ -1,9 +1,13 @@
 """Gives the rights of parties to another team. The signed records stay as they are."""
 
+from functools import partial
+
+from django.db import transaction
 from django.db.models import F, QuerySet
 from django.db.models.functions import Coalesce
 
 from registry.models import Handover, IndexedParty, Integration, Person, Team
+from registry.services import search_entries
 from registry.services.audit import events
 
 
@@ -29,6 +33,8 @@ def hand_over(parties: QuerySet[IndexedParty], team: Team, *, by: Person) -> Non
     rows.update(named_team_slug=team_in_record, team_slug=team.slug)
     changes = []
     for integration in Integration.objects.filter(pk__in=old_teams).only("slug"):
+        # A preview is rolled back, and is spared this work.
+        transaction.on_commit(partial(search_entries.renew, integration.pk))
         before = old_teams[integration.pk]
         changes.append((integration, {"before": before, "after": dict.fromkeys(before, team.slug)}))
     events.record_many("integration.handed_over", changes, by=by)
