@@ -14,7 +14,7 @@ def test_the_demo_says_that_it_runs_without_prometheus(tmp_path, monkeypatch):
     thread = threading.Thread(target=demo_prometheus.run, daemon=True)
     thread.start()
     deadline = time.monotonic() + 60
-    while "installing" in demo_prometheus.note and time.monotonic() < deadline:
+    while demo_prometheus.note == prometheus.STARTING and time.monotonic() < deadline:
         time.sleep(0.05)
     assert demo_prometheus.note.startswith("The demo runs without Prometheus")
     assert "Not a directory" in demo_prometheus.note
