@@ -97,6 +97,8 @@ def _assess_chains(
         return
     previous = f"{old_count:,}" if old_count > 1 else "one"
     last, first = chain.calls[-1].provider, chain.calls[0].consumer
+    if before and (before.calls[0].consumer, before.calls[-1].provider) != (first, last):
+        previous += f" from {before.calls[0].consumer} to {before.calls[-1].provider}"
     yield Impact(
         f"One call from {first} can become {qualifier}{format_count(new_count, 'call')} to {last}{suffix} "
         f"({previous} before): {format_route(chain.calls)}.",

@@ -133,3 +133,10 @@ def test_an_integration_is_not_its_own_other() -> None:
     assert list_impacts(None, record) == []
     impacts = list_impacts(None, record, till=build_record(build_contract("till", "payments", limit=50)))
     assert [impact.text.rpartition("The others: ")[2] for impact in impacts] == ["till."]
+
+
+def test_the_earlier_figure_names_its_own_provider() -> None:
+    before, after = (build_record(build_contract("orders", name, retries=1)) for name in ("payments", "bank"))
+    after = after.model_copy(update={"contracts": (after.contracts[0].model_copy(update={"name": "orders-payments"}),)})
+    [impact] = list_impacts(before, after, shop=SHOP)
+    assert "4 calls to bank (4 from shop to payments before)" in impact.text
