@@ -8,7 +8,7 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 from django.utils.safestring import mark_safe
 
-from console.catalog import landscape_health, landscape_selection
+from console.catalog import appearances, landscape_health, landscape_selection
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
 from console.lists.list_pages import Menu
@@ -57,6 +57,8 @@ def landscape(request: PageRequest) -> HttpResponse:
         "is_filtered": filters != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
+    if system and not view.direct:
+        context["inherited_urls"] = appearances.list_inherited_urls(system, filters.environment)
     return render(request, "console/catalog/landscape.html", context)
 
 

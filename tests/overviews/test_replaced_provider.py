@@ -95,10 +95,13 @@ def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monke
     system, downtime = read_pages()
     assert "switched off? Ask first" in system and "Nothing that is live" not in downtime
     assert f"Production still serves this system's URL: {url}" in downtime
+    assert "still serves" in text(browser.get("/landscape/?system=beta"))
+    company.draft("second", Design("beta", "delta", "internal"))
+    assert "its URL is still served" in text(browser.get("/landscape/?system=beta"))
     document = landscape.build_document()
     document["contracts"][0]["base_urls"][-1]["url"] = "https://gamma.example.com"
     monkeypatch.setattr(landscape, "build_document", lambda: document)
     company.approve("first", NEW)
     company.promote("first")
     system, downtime = read_pages()
-    assert "switched off? Yes" in system and "Nothing that is live" in downtime
+    assert "its URL" not in system and "Nothing that is live" in downtime
