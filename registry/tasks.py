@@ -17,7 +17,7 @@ from registry.dead_letters.collection import collecting, refreshing, schema_fetc
 from registry.dead_letters.connecting import connections, consumer_lag, depths, topic_settings
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
-from registry.services import outbox
+from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import (
     attachments,
@@ -41,7 +41,7 @@ from registry.services.monitoring import (
 from registry.services.monitoring.observations import comparing, past, reading
 from registry.services.notifications import deliveries, token_expiry
 from registry.services.operations import clean_up
-from registry.services.review import obstacles, reminders
+from registry.services.review import reminders
 
 log = logging.getLogger(__name__)
 

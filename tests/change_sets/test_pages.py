@@ -14,11 +14,12 @@ from registry.models import (
     Review,
     SignOff,
 )
+from registry.services import obstacles
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import runs, starting
 from registry.services.live import overrides
-from registry.services.review import obstacles, reviews
+from registry.services.review import reviews
 from tests import landscape
 from tests.change_sets import steps
 from tests.change_sets.steps import NEW_URL, list_boxes, open_page, post, send_preview, start

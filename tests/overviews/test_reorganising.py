@@ -16,11 +16,12 @@ from registry.models import (
     SignOff,
     Team,
 )
+from registry.services import obstacles
 from registry.services.accounts import machines, people, tokens
 from registry.services.authoring import rechecks, revisions
 from registry.services.catalog import entries
 from registry.services.reorganising import previews
-from registry.services.review import obstacles, reviews
+from registry.services.review import reviews
 from tests import landscape, letters, states
 from tests.console.browsing import browse, text
 
@@ -285,3 +286,12 @@ def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_
     with django_capture_on_commit_callbacks(execute=True):
         reorganise(ada, MERGE)
     assert approved.name in text(browser.get("/search/?q=team:billing"))
+
+
+def test_a_new_lead_ends_the_task_at_once(review, ada, bea, paul, zoe, django_capture_on_commit_callbacks):
+    people.set_active(paul, is_active=False, by=ada)
+    obstacles.check_due()
+    assert "Its review can't finish" in text(browse(ada).get("/"))
+    with django_capture_on_commit_callbacks(execute=True):
+        entries.save_team(slug="payments", name="Payments", leads=[bea], by=ada)
+    assert "Its review can't finish" not in text(browse(ada).get("/"))

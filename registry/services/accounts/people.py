@@ -14,7 +14,7 @@ from django.db.models import Q
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Membership, Person, Team
-from registry.services import locks
+from registry.services import locks, obstacles
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
 from registry.services.notifications import review_notices
@@ -182,6 +182,7 @@ def grant(person: Person, access: Access) -> Access:
     )
     after = get_access(person)
     if after != before:
+        obstacles.check_stuck_after_commit()
         review_notices.notify_new_signers([person])
     return after
 

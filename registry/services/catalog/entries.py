@@ -30,7 +30,7 @@ from registry.models import (
     Team,
 )
 from registry.models.monitoring import measurements
-from registry.services import locks, search_entries
+from registry.services import locks, obstacles, search_entries
 from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values
 from registry.services.notifications import review_notices
@@ -272,6 +272,7 @@ def _replace_people(
     Membership.objects.bulk_create(
         Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in new_people.items()
     )
+    obstacles.check_stuck_after_commit()
     review_notices.notify_new_signers(
         person
         for person, is_lead in new_people.items()

@@ -17,8 +17,8 @@ from registry.models import (
     System,
     Team,
 )
+from registry.services import obstacles
 from registry.services.audit import events
-from registry.services.review import obstacles
 
 from .kinds import Change, Effects, Leaving
 

@@ -7,10 +7,10 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import Person, Reorganisation, filter_by_permission
+from registry.services import obstacles
 from registry.services.accounts import people
 from registry.services.audit import events
 from registry.services.notifications import administration_notices
-from registry.services.review import obstacles
 from registry.support.errors import Conflict, NotAllowed
 
 from . import kinds, previews

@@ -26,7 +26,7 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.services import locks, requirements
+from registry.services import locks, obstacles, requirements
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
@@ -35,7 +35,7 @@ from registry.services.authoring.revisions import format_subject
 from registry.services.live import promotions, releases, schedules
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import review_notices
-from registry.services.review import deprecations, grouping, obstacles, pending, submitting, threads
+from registry.services.review import deprecations, grouping, pending, submitting, threads
 from registry.services.validation import clean_text
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale

@@ -13,6 +13,7 @@ from registry.services.signers import list_signers
 
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200
+MAX_AT_ONCE = 20
 AUTHOR_HAS_LEFT = "Its author has left. An architect can withdraw it and submit it again."
 PEOPLE_EVENTS = (
     "person.changed",
@@ -74,6 +75,17 @@ def check_due() -> None:
     due = due.order_by(F("last_check__checked_at").asc(nulls_first=True))
     for key in due.values_list("pk", flat=True)[:MAX_PER_RUN]:
         check(key)
+
+
+def check_stuck_after_commit() -> None:
+    """Let someone who has added a signer see the result at once. `check_due` does the rest."""
+    stuck = ReviewCheck.objects.exclude(obstacle="").filter(checked_at__lt=timezone.now())
+
+    def check_stuck() -> None:
+        for key in stuck.filter(review__in=Review.objects.open()).values_list("pk", flat=True)[:MAX_AT_ONCE]:
+            check(key)
+
+    transaction.on_commit(check_stuck, robust=True)
 
 
 @transaction.atomic
