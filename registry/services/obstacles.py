@@ -6,6 +6,7 @@ from django.db import transaction
 from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
+from registry.access import scoping
 from registry.models import Event, Review, ReviewCheck, Role, SignOff
 from registry.services import coverage, locks, requirements
 from registry.services.notifications import review_notices
@@ -82,8 +83,10 @@ def check_stuck_after_commit() -> None:
     stuck = ReviewCheck.objects.exclude(obstacle="").filter(checked_at__lt=timezone.now())
 
     def check_stuck() -> None:
-        for key in stuck.filter(review__in=Review.objects.open()).values_list("pk", flat=True)[:MAX_AT_ONCE]:
-            check(key)
+        # Single sign-on can change teams in an external user's request, which doesn't see all signers.
+        with scoping.lift_limits():
+            for key in stuck.filter(review__in=Review.objects.open()).values_list("pk", flat=True)[:MAX_AT_ONCE]:
+                check(key)
 
     transaction.on_commit(check_stuck, robust=True)
 
