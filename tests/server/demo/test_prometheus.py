@@ -11,10 +11,11 @@ def test_the_demo_says_that_it_runs_without_prometheus(tmp_path, monkeypatch):
     (tmp_path / "file").touch()
     monkeypatch.setattr(prometheus, "FOLDER", tmp_path / "file" / "prometheus")
     demo_prometheus = prometheus.DemoPrometheus()
+    first_note = demo_prometheus.note
     thread = threading.Thread(target=demo_prometheus.run, daemon=True)
     thread.start()
     deadline = time.monotonic() + 60
-    while demo_prometheus.note == prometheus.STARTING and time.monotonic() < deadline:
+    while demo_prometheus.note == first_note and time.monotonic() < deadline:
         time.sleep(0.05)
     assert demo_prometheus.note.startswith("The demo runs without Prometheus")
     assert "Not a directory" in demo_prometheus.note
