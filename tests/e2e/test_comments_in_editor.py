@@ -39,3 +39,31 @@ def test_neither_an_edit_nor_a_reply_is_lost(visit, picture, list_page_problems,
     if has_script:
         expect(other_reply).to_have_value("Half a thought")
         assert list_page_problems(page) == []
+
+
+def test_the_late_answer_to_an_edit_does_not_hide_a_reply(visit):
+    draft = Revision.objects.get(integration__slug="delivery-slots")
+    threads.open_thread(draft, path="overview.purpose", text="Too vague.", by=Person.objects.get(username="ivy"))
+    page = visit("ann")
+    page.goto(f"{EDITOR}?edit=overview.purpose")
+    page.evaluate(
+        """() => {
+          const request = connection.request.bind(connection);
+          connection.request = async (url, body) => {
+            const reply = await request(url, body);
+            if (body?.edits?.length && !window.release) {
+              document.body.dataset.held = "";
+              await new Promise((resolve) => { window.release = resolve; });
+            }
+            return reply;
+          };
+        }"""
+    )
+    page.locator("[name='overview.purpose']").fill("Offer slots at the checkout.")
+    thread = page.locator(".thread", has_text="Too vague.")
+    thread.locator("textarea").fill("Is it clear now?")
+    page.wait_for_selector("body[data-held]")
+    thread.get_by_role("button", name="Reply").click()
+    expect(thread.locator(".comment")).to_have_count(2)
+    page.evaluate("() => { release(); return syncing.running; }")
+    assert thread.locator(".comment").count() == 2

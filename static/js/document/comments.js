@@ -87,6 +87,8 @@
     for (const tick of document.querySelectorAll(".own-points")) tick.innerHTML = reply.own_points;
     if (threads) documentPage.morph(threads, Object.assign(threads.cloneNode(), { innerHTML: reply.threads }));
     else await documentPage.redraw();
+    // An answer that is on its way may show the block without this comment.
+    if (threads && globalThis.syncing?.running) syncing.ask(threads.closest(".doc-block").dataset.block);
     document.getElementById(reply.anchor)?.firstElementChild.focus();
   }
 
