@@ -8,7 +8,7 @@ from django.contrib.auth.models import Group
 from django.utils.text import capfirst
 
 from registry.models import Person, Team
-from registry.models.reorganisations import select_mergers
+from registry.models.reorganisations import select_unmerged_teams
 from registry.services.accounts.people import Access, get_access
 
 MAX_CHECKBOXES = 60
@@ -42,8 +42,7 @@ class AccessForm(forms.Form):
         self.fields["roles"] = _build_checkboxes(
             "Roles", [(role, ROLES.get(role) or str(capfirst(role))) for role in roles]
         )
-        active_teams = Team.objects.exclude(slug__in=select_mergers().values("subject"))
-        teams = list(active_teams.values_list("slug", "name")[: MAX_CHECKBOXES + 1])
+        teams = list(select_unmerged_teams().values_list("slug", "name")[: MAX_CHECKBOXES + 1])
         for name, label in (("teams", "Member of"), ("leads", "Lead of")):
             if len(teams) > MAX_CHECKBOXES:
                 self.fields[name] = TeamNamesField(label=label, required=False, help_text="Slugs, with commas.")

@@ -16,9 +16,9 @@ from console.inbox import upkeep_tasks
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import Person, Reorganisation, System, Team, paginate
+from registry.models import Person, Reorganisation, System, paginate
 from registry.models.accounts.people import select_display_name
-from registry.models.reorganisations import select_mergers
+from registry.models.reorganisations import select_unmerged_teams
 from registry.services.reorganising import handovers, kinds, previews, requests
 from registry.support.errors import Conflict, DomainError, Invalid
 
@@ -53,7 +53,7 @@ class SeenForm(ActionForm):
 
 
 def _select_choices(kind: str) -> tuple[Any, Any]:
-    teams = Team.objects.exclude(slug__in=select_mergers().values("subject")).values_list("slug", "name")
+    teams = select_unmerged_teams().values_list("slug", "name")
     if kind == Kind.MOVE:
         return System.objects.values_list("slug", "name"), teams
     if kind == Kind.MERGE:

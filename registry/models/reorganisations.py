@@ -3,7 +3,7 @@
 from django.db import models
 from django.db.models import Exists, OuterRef, Q
 
-from .accounts.people import Membership, Person
+from .accounts.people import Membership, Person, Team
 from .authoring.integrations import Integration
 from .checks import set_exactly_when
 
@@ -45,14 +45,18 @@ class Reorganisation(models.Model):
         )
 
 
-def select_mergers() -> models.QuerySet[Reorganisation]:
+def _select_mergers() -> models.QuerySet[Reorganisation]:
     """Select the mergers whose old team hasn't got members again."""
     mergers = Reorganisation.objects.filter(kind=Reorganisation.Kind.MERGE, state=Reorganisation.State.DONE)
     return mergers.exclude(Exists(Membership.objects.filter(team__slug=OuterRef("subject"))))
 
 
+def select_unmerged_teams() -> models.QuerySet[Team]:
+    return Team.objects.exclude(slug__in=_select_mergers().values("subject"))
+
+
 def find_merger(team_slug: str) -> Reorganisation | None:
-    return select_mergers().filter(subject=team_slug).first()
+    return _select_mergers().filter(subject=team_slug).first()
 
 
 class Handover(models.Model):
