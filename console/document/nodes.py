@@ -1,16 +1,27 @@
 """A place as the document shows it: in its block, with its label and its answer. Templates walk it by field names."""
 
 from collections.abc import Iterator, Mapping
-from functools import cached_property
+from functools import cache, cached_property
+from typing import TYPE_CHECKING
 
-from console.document.blocks import BLOCKS, Block
 from registry.design.record import documents, labels
 from registry.design.record.answers import Answer
 from registry.design.record.findings import Problem
 from registry.design.writing.places import Place
 
+if TYPE_CHECKING:
+    from console.document.blocks.base import Block
+
 NEW_ROW = "~new"
 """Stands for the identity of a table's empty last row, until something is typed into it."""
+
+
+@cache
+def _load_blocks() -> Mapping[str, "Block"]:
+    # The blocks work on nodes, so they import this module.
+    from console.document.blocks.listing import BLOCKS
+
+    return BLOCKS
 
 
 class Node(Place):
@@ -68,11 +79,11 @@ class Node(Place):
 
     @property
     def is_block(self) -> bool:
-        return self.pattern in BLOCKS
+        return self.pattern in _load_blocks()
 
     @property
-    def block(self) -> Block:
-        return BLOCKS[self.pattern]
+    def block(self) -> "Block":
+        return _load_blocks()[self.pattern]
 
     @property
     def own_children(self) -> list["Node"]:

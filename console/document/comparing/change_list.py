@@ -12,7 +12,6 @@ from console.document.comparing import marking
 from console.document.comparing.compared_nodes import iter_changes
 from console.document.nodes import Node
 from console.document.sheet import Sheet
-from console.document.wording import format_value
 from registry.design.diff.wording import list_links
 
 MAX_TEXT_LENGTH = 120
@@ -59,13 +58,7 @@ def name_place(node: Node, sheet: Sheet) -> str:
         return "The whole record"
     if node.is_block or node.find_block() not in node.walk_up():
         return node.block_path
-    row = next((outer for outer in node.walk_up() if outer.pattern == "contracts.*.base_urls.*"), None)
-    if row and node.contract and node.spec.name != "environment":
-        return f"{format_value(row['environment'], sheet.names)} URL of {node.contract.short_title}".strip()
-    custom_field = sheet.names.find_custom_field(node)
-    if node.pattern == "monitoring.metrics.*.threshold" and node.parent.stored.unit:
-        return f"{node.block_path}, {node.label_in_block} ({node.parent.stored.unit})"
-    return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
+    return node.find_block().block.name_change(node, sheet.names)
 
 
 def _classify(node: Node, sheet: Sheet) -> str:

@@ -58,8 +58,8 @@ def paste(start: Start, text: str, names: Names, defaults: Set[str]) -> tuple[li
     """Change the table completely or not at all. Return the pasted rows, and what there is to say."""
     items = start.items
     table = parse_table(items.spec, text)
-    if table.header is None and start.column == 0 and _has_alert_conditions(items, table):
-        table = replace(table, header=parse_header(items.spec, ("Metric", "Type", "Alert Condition", "Severity")))
+    if table.header is None and start.column == 0 and (headings := items.find_block().block.guess_header(table.rows)):
+        table = replace(table, header=parse_header(items.spec, headings))
     if not table.rows:
         return [], ["The clipboard is empty."]
     row_indexes = _choose_rows(start, table, defaults)
@@ -80,11 +80,6 @@ def paste(start: Start, text: str, names: Names, defaults: Set[str]) -> tuple[li
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
     rows = [items.children[index] for index in row_indexes]
     return rows, [summary, *remarks[:MAX_REPORTED], *_describe_omissions(table, columns)]
-
-
-def _has_alert_conditions(items: Node, table: PastedTable) -> bool:
-    """The template has `> 5% for 5m` in one cell, for which the document has four."""
-    return items.spec.name == "metrics" and any(re.search(r"\d", "".join(cells[2:3])) for cells in table.rows)
 
 
 def _list_columns(start: Start) -> list[Column]:

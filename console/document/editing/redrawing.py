@@ -8,7 +8,7 @@ from pydantic import BaseModel, Field
 
 from console.authoring import presence
 from console.document import page
-from console.document.blocks import BLOCKS
+from console.document.blocks.listing import BLOCKS
 from console.document.editing.block_form import BlockForm
 from console.document.editing.edits import PlaceId
 from console.document.nodes import Node

@@ -95,10 +95,8 @@ def _explain(node: Node, plain: Any, problem: Problem) -> Problem:
     if isinstance(plain, list) and problem.location and isinstance(position := problem.location[-1], int):
         plain = plain[position]
         problem = replace(problem, message=f"“{plain}” {problem.message}")
-    if node.pattern == "contracts.*.errors.*.status" and "network" in str(plain).lower():
-        return replace(problem, fix="Say under Retries whether network errors are retried.")
     if node.spec.kind in ("choice", "yesno"):
         return replace(problem, message=f"“{node.typed}” is not one of the choices", fix="Choose one from the list.")
     if node.spec.quantity and isinstance(plain, str):
         return quantity_fields.explain_problem(node.spec.quantity, plain, problem)
-    return problem
+    return node.find_block().block.explain(node, problem)

@@ -7,7 +7,6 @@ from typing import Any
 from console.document.comparing.compared_nodes import has_changes
 from console.document.editing.block_form import BlockForm
 from console.document.nodes import Node
-from console.document.reading.fallbacks import describe_fallbacks
 from console.document.sheet import Sheet
 from registry.design.record.contracts import CALL_PROTOCOLS
 
@@ -75,7 +74,7 @@ class Drawing:
 
     @cached_property
     def fallbacks(self) -> str:
-        return describe_fallbacks(self.node)
+        return self.node.block.describe_fallbacks(self.node)
 
     @cached_property
     def shows_everything(self) -> bool:

@@ -28,8 +28,8 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     # In a form, the columns that nobody uses appear while *Add* is open.
     classes_by_column = {}
     for column in table_layouts.list_columns(items):
-        asks_company = column.name == "company" and drawing.asks and drawing.sheet.names.external_systems
-        if asks_company or table_layouts.is_in_use(items, column):
+        is_asked_for = drawing.asks and drawing.node.block.asks_for_column(column.name, drawing.sheet.names)
+        if is_asked_for or table_layouts.is_in_use(items, column):
             classes_by_column[column] = f"is-{column.name}"
         elif drawing.form:
             classes_by_column[column] = f"is-{column.name} is-offered"

@@ -6,9 +6,9 @@ import re
 import pytest
 from integration_registry import settings as sdk
 
+from console.document.blocks import policies
 from console.document.editing import answers
 from console.document.nodes import Node
-from console.document.reading import fallbacks
 from console.document.reading.assembling import draw_document
 from console.document.reading.rendering import render_block
 from console.document.sheet import Sheet
@@ -106,8 +106,8 @@ def test_a_plain_form_answers_a_block_and_adds_a_paragraph(draft, ann):
 
 
 def test_the_named_fallbacks_are_those_of_the_sdk():
-    assert fallbacks.BREAKER.items() <= dataclasses.asdict(sdk.Breaker()).items()
-    assert {"delays_ms": list(sdk.Retry().delays_ms), "jitter": sdk.Retry().jitter} == fallbacks.RETRY
+    assert policies.BREAKER.items() <= dataclasses.asdict(sdk.Breaker()).items()
+    assert {"delays_ms": list(sdk.Retry().delays_ms), "jitter": sdk.Retry().jitter} == policies.RETRY
 
 
 def test_spellings_of_vendors_are_taken(draft, ann):

@@ -1,0 +1,40 @@
+"""Events, which are typed by name or pasted as a CloudEvent."""
+
+from typing import Any
+
+from console.document.blocks.base import Block, ListBlock, NewLine
+from console.document.editing import typed_values
+from console.document.nodes import Node
+from console.document.pickers import Names
+from registry.design.record import DesignRecord
+from registry.design.record.findings import InvalidRecord
+from registry.design.writing import new_items
+from registry.formats.pasted import PastedItem, UnreadableText, json_bodies
+
+
+class EventList(ListBlock):
+    fills_unnamed_item = True
+
+    def read_item(self, items: Node, line: NewLine) -> tuple[PastedItem, dict[str, Any]]:
+        event = PastedItem({"name": line.text})
+        if line.text.startswith(("{", "[")):
+            event = json_bodies.read_event(line.text)
+        event.fields["name"] = new_items.choose_free_name(event.fields.get("name", "event"), line.taken_names)
+        return event, new_items.offer_for_event(line.record)
+
+
+class EventBlock(Block):
+    def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        if node["example"].stored not in (None, node.stored.example):
+            _read_envelope(node)
+        return []
+
+
+def _read_envelope(event: Node) -> None:
+    try:
+        for name, plain in json_bodies.read_event(event["example"].stored).fields.items():
+            if not event[name].is_stated:
+                typed_values.fill(event[name], plain)
+    except (UnreadableText, InvalidRecord):
+        # The rules say what is wrong with an example.
+        return

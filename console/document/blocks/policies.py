@@ -1,0 +1,79 @@
+"""The parts of a contract's policy, and what the SDKs do where these state no value."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from console.document.blocks.base import Block, ListBlock
+from console.document.nodes import Node
+from console.document.pickers import find_slugs
+from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
+
+RETRY: dict[str, object] = {"delays_ms": [200, 400, 800, 1_600, 3_200], "jitter": "full"}
+BREAKER = {"failure_percent": 50, "window_seconds": 30, "minimum_calls": 20, "open_seconds": 30, "half_open_calls": 1}
+
+
+@dataclass(frozen=True)
+class PolicyBlock(Block):
+    heading_level: int = 4
+    asked_for: str = "calls"
+    is_row: bool = True
+
+    def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
+        """The pictures of a call, and the settings that differ from the contract's, show more of a policy."""
+        assert node.contract
+        policy = node.contract["policy"]
+        return [node, policy["retry"], policy["timeouts"], *policy["operations"], *policy["environments"]]
+
+    def list_fallbacks(self, node: Node) -> Mapping[str, object]:
+        return {}
+
+    def describe_fallbacks(self, node: Node) -> str:
+        if node.contract is None or node.contract.stored.protocol not in CALL_PROTOCOLS:
+            return ""
+        phrases = []
+        for name, fallback in self.list_fallbacks(node).items():
+            if getattr(node.stored, name) in (None, ()):
+                phrases.append(f"{node[name].label.lower()} {node[name].spec.format_value(fallback).lower()}")
+        if not phrases:
+            return ""
+        return f"Without a value here, the SDKs use their own: {'; '.join(phrases)}."
+
+
+class RetryBlock(PolicyBlock):
+    def find_follower(self, node: Node) -> Node:
+        assert node.parent
+        return node.parent["timeouts"]
+
+    def list_fallbacks(self, node: Node) -> Mapping[str, object]:
+        if not node.stored.max_retries:
+            return {"max_retries": 0}
+        fallbacks = dict(RETRY)
+        if node.stored.waits_ms():
+            del fallbacks["delays_ms"]
+        return fallbacks
+
+
+class BreakerBlock(PolicyBlock):
+    def list_fallbacks(self, node: Node) -> Mapping[str, object]:
+        breaker = node.stored
+        if breaker == CircuitBreaker():
+            return {}
+        fallbacks = dict(BREAKER)
+        if breaker.consecutive_failures or breaker.slow_calls_percent:
+            del fallbacks["failure_percent"]
+        if breaker.consecutive_failures and not (breaker.failure_percent or breaker.slow_calls_percent):
+            del fallbacks["window_seconds"], fallbacks["minimum_calls"]
+        return fallbacks
+
+
+class TimeoutsBlock(PolicyBlock):
+    def list_fallbacks(self, node: Node) -> Mapping[str, object]:
+        return FALLBACK_TIMEOUTS_MS
+
+
+class EnvironmentList(ListBlock):
+    def derive_key(self, text: str) -> str:
+        if slugs := find_slugs("environments", text):
+            return slugs[0]
+        return super().derive_key(text)
