@@ -16,7 +16,9 @@ from registry.models.monitoring import minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.services import locks
 from registry.services.live import releases
+from registry.services.monitoring import history
 from registry.support.errors import DomainError
+from registry.telemetry.current import SDK
 
 SUSPICION_WINDOW = timedelta(minutes=30)
 CRITICAL = "critical"
@@ -59,8 +61,8 @@ def find_suspicion(alert: Alert) -> Suspicion | None:
 
 
 def had_trouble_before(release: Release) -> bool:
-    """Return whether alerts or reported calls show that the integration was already failing at the release."""
-    return _had_alert_before(release) or _had_failures_before(release)
+    """Return whether alerts or calls show that the integration was already failing at the release."""
+    return _had_alert_before(release) or _had_reported_failures(release) or _had_observed_failures(release)
 
 
 def _had_alert_before(release: Release) -> bool:
@@ -88,13 +90,26 @@ def _find_delays(release: Release) -> dict[str, timedelta]:
     return delays
 
 
-def _had_failures_before(release: Release) -> bool:
+def _had_reported_failures(release: Release) -> bool:
     """Return whether at least half the calls of a contract failed in the last whole minute before the release."""
     last_minute = release.released_at.replace(second=0, microsecond=0) - timedelta(minutes=1)
     for minute in chain.from_iterable(minutes.load(release.integration_id, release.environment_id).values()):
-        if minute.starts_s == last_minute.timestamp() and minute.failed >= max(MIN_FAILED_CALLS, minute.attempted / 2):
+        if minute.starts_s == last_minute.timestamp() and _is_outage(minute.failed, minute.attempted):
             return True
     return False
+
+
+def _had_observed_failures(release: Release) -> bool:
+    """The same between the last two readings, where telemetry is the chosen source. The worker may miss one."""
+    for length in (timedelta(minutes=2), timedelta(minutes=3)):
+        by_environment = history.load_calls(release.integration_id, release.released_at - length, release.released_at)
+        if calls := by_environment.get(release.environment_id):
+            return calls.source != SDK and _is_outage(calls.failed or 0, calls.count)
+    return False
+
+
+def _is_outage(failed: int, calls: int) -> bool:
+    return failed >= max(MIN_FAILED_CALLS, calls / 2)
 
 
 def roll_back(alert: Alert) -> Release | None:

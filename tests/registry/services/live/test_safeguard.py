@@ -18,6 +18,7 @@ from tests import landscape
 from tests.console.browsing import browse, text
 from tests.drafts import save_section
 from tests.states import shared_fixture
+from tests.telemetry import Calls, observe
 
 WITH_ROLL_BACK = pytest.mark.parametrize("roll_back_on_alert", [True], ids=["roll-back"])
 
@@ -165,6 +166,25 @@ def test_calls_that_failed_before_any_alert_count_as_trouble(
     TrafficMinute.objects.create(
         integration=second, environment=release.environment, contract="api", minute=minute, calls=100, failures=failures
     )
+    report(oncall)
+    assert get_served_version() == expected
+
+
+@pytest.mark.slow
+@WITH_ROLL_BACK
+@pytest.mark.parametrize(
+    ("failure_shares", "expected"),
+    [((0, 0, 0.6, 0.6), "1.1"), ((0.6, 0.6, None, 0.6), "1.1"), ((0, 0, 0.06, 0.9), "1.0"), ((1, 1, 0, 0.9), "1.0")],
+    ids=["failing before", "a missed reading", "failing only after", "recovered before"],
+)
+def test_failures_that_only_telemetry_saw_count_as_trouble(second, oncall, monkeypatch, failure_shares, expected):
+    released_at = Release.objects.filter(environment__slug="production").latest("number").released_at
+    # The release falls between the last two readings.
+    for minute, share in enumerate((0, 0, *failure_shares), -4):
+        at = released_at + timedelta(minutes=minute, seconds=-10)
+        monkeypatch.setattr(timezone, "now", lambda at=at: at)
+        if share is not None:
+            observe(Calls(per_minute=100, failure_share=share))
     report(oncall)
     assert get_served_version() == expected
 
