@@ -18,9 +18,9 @@ from registry.design.record.policy import CircuitBreaker
 from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
+from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
-from registry.services.monitoring import history
-from registry.services.monitoring.history import MEASURES, PERIODS
+from registry.models.monitoring.history import MEASURES, PERIODS
 from registry.telemetry.current import FEW_CALLS, Doubt, Reading
 
 MAX_MARKS = 50

@@ -27,8 +27,8 @@ from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
+from registry.models.monitoring.history import load_around
 from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
-from registry.services.monitoring.history import load_around
 from registry.services.withholding import guards
 from registry.support.errors import DomainError, Invalid
 

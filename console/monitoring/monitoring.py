@@ -11,8 +11,9 @@ from registry.formats.monitoring.alerts import compute_budget
 from registry.formats.monitoring.observed_rules import describe_sources
 from registry.formats.monitoring.routes import build_plan
 from registry.models import Environment, Integration
+from registry.models.monitoring import history
 from registry.services.live import pact_status
-from registry.services.monitoring import badges, designs, history, prometheus, synthetic_checks, timeline
+from registry.services.monitoring import badges, designs, prometheus, synthetic_checks, timeline
 from registry.services.promql import ServerError
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}

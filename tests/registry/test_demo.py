@@ -43,11 +43,11 @@ from registry.models import (
     Team,
     Token,
 )
-from registry.models.monitoring import minutes
+from registry.models.monitoring import history, minutes
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances
-from registry.services.monitoring import history, sampling
+from registry.services.monitoring import sampling
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,8 @@ from integration_registry import Integration as SdkIntegration
 from sdk_contract.provider import Provider
 
 from registry.models import TrafficTotal
-from registry.services.monitoring import history, sampling
+from registry.models.monitoring import history
+from registry.services.monitoring import sampling
 from tests.sdk.conftest import Change
 
 

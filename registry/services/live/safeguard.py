@@ -12,11 +12,10 @@ from registry.formats.monitoring import Subject
 from registry.formats.monitoring.routes import build_plan
 from registry.formats.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.models import Alert, Release
-from registry.models.monitoring import minutes
+from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.services import locks
 from registry.services.live import releases
-from registry.services.monitoring import history
 from registry.support.errors import DomainError
 from registry.telemetry.current import SDK
 

@@ -9,7 +9,8 @@ from django.utils import timezone
 
 from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Environment, HealthPoint, Integration, Person, RedriveJob
-from registry.services.monitoring import history, sampling
+from registry.models.monitoring import history
+from registry.services.monitoring import sampling
 from tests import letters
 from tests.api.monitoring.test_metrics import scrape_metrics
 

@@ -9,7 +9,8 @@ from redis import Redis
 
 from registry.dead_letters.connecting import connections
 from registry.models import ConsumerLag, Integration, Person
-from registry.services.monitoring import history, sampling
+from registry.models.monitoring import history
+from registry.services.monitoring import sampling
 from tests import background, letters
 from tests.landscape import Catalog
 

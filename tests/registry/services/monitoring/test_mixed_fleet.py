@@ -6,9 +6,10 @@ from decimal import Decimal
 import pytest
 from django.utils import timezone
 
+from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
 from registry.services.live.instances import Counters
-from registry.services.monitoring import history, sampling
+from registry.services.monitoring import sampling
 from tests.reporting import send_report
 from tests.telemetry import Calls, observe
 

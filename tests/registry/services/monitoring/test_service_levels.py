@@ -8,7 +8,8 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration, TrafficSnapshot, TrafficTotal
-from registry.services.monitoring import history, sampling
+from registry.models.monitoring import history
+from registry.services.monitoring import sampling
 from tests.landscape import Catalog
 from tests.reporting import send_report
 

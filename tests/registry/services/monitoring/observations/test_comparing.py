@@ -21,9 +21,10 @@ from registry.models import (
     System,
     TrafficMinute,
 )
+from registry.models.monitoring import history
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
-from registry.services.monitoring import designs, history, sampling
+from registry.services.monitoring import designs, sampling
 from registry.services.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.support.errors import Conflict
 from tests import landscape, states
