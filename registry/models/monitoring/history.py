@@ -10,15 +10,16 @@ from django.db.models import Count, Exists, F, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
-from registry.models.authoring.integrations import Integration
-from registry.models.catalog import Environment
-from registry.models.live.releases import Release
-from registry.models.monitoring import minutes
-from registry.models.monitoring.health import SAMPLED_WITHIN
-from registry.models.monitoring.health_points import RETENTION_BY_STEP, HealthPoint, round_down
 from registry.telemetry.current import SDK
 from registry.telemetry.reported import read_minutes
 from registry.telemetry.wording import format_period
+
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+from ..live.releases import Release
+from . import minutes
+from .health import SAMPLED_WITHIN
+from .health_points import RETENTION_BY_STEP, HealthPoint, round_down
 
 LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: timedelta(days=1)}
 """How long before and after a release the calls are compared."""
