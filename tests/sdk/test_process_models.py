@@ -27,6 +27,7 @@ from tests.sdk.conftest import wait_until
 from tests.sdk.languages import require_node
 
 PAGE = PROJECT / "docs" / "services" / "processes.md"
+TOO_LATE = "the last report took too long, so the latest calls may not be counted"
 
 
 @dataclass
@@ -48,6 +49,20 @@ class Site:
             finally:
                 process.terminate()
                 process.communicate(timeout=60)
+
+    @contextmanager
+    def run_node_server(self) -> Iterator[None]:
+        """Let the example make its call, and then stop it with SIGTERM."""
+        require_node()
+        package = self.folder / "node_modules" / "integration-registry-sdk"
+        if not package.exists():
+            package.parent.mkdir()
+            package.symlink_to(PROJECT / "sdk" / "node")
+        with self.run("node", "server.cjs") as process:
+            assert process.stdout and process.stdout.readline() == "200\n"
+            yield
+            process.send_signal(signal.SIGTERM)
+            assert process.wait(60) == 0
 
     def list_counted_calls(self) -> list[int]:
         """Return the calls of each process that made any."""
@@ -126,6 +141,14 @@ def test_silent_registry_delays_an_exit_only_briefly(site: Site) -> None:
         assert time.monotonic() - started_at < 4
 
 
+@pytest.mark.parametrize("code", ["import job", "import job, os; os._exit(0)"])
+def test_python_warns_if_the_exit_cannot_wait_for_the_report(site, capfd, code):
+    site.registry.report_after_s = 20
+    with site.run(sys.executable, "-c", code) as process:
+        assert process.wait(60) == 0
+    assert capfd.readouterr().err.count(TOO_LATE) == 1
+
+
 @pytest.mark.parametrize("delay", ["answer_after_s", "report_after_s"])
 def test_a_function_with_cached_settings_waits_a_second_at_most(
     site: Site, delay: str, monkeypatch: pytest.MonkeyPatch
@@ -144,12 +167,29 @@ def test_a_function_with_cached_settings_waits_a_second_at_most(
     assert len(site.provider.seen) == 4
 
 
-def test_node_server_is_counted_after_sigterm(site: Site) -> None:
-    require_node()
-    (site.folder / "node_modules").mkdir()
-    (site.folder / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
-    with site.run("node", "server.cjs") as process:
-        assert process.stdout and process.stdout.readline() == "200\n"
-        process.send_signal(signal.SIGTERM)
-        assert process.wait(60) == 0
+def stop_node_server_in_time(site, capfd, accepted_token=TOKEN):
+    """Return its log. On a busy machine, the thread for the last report can need more than its two seconds."""
+    for _ in range(5):
+        site.registry.token = TOKEN
+        site.registry.reports.clear()
+        with site.run_node_server():
+            site.registry.token = accepted_token
+        log = capfd.readouterr().err
+        if TOO_LATE not in log:
+            return log
+    pytest.fail("The last report was never sent in time.")
+
+
+def test_node_server_is_counted_after_sigterm(site, capfd):
+    assert "integration-registry:" not in stop_node_server_in_time(site, capfd)
     assert site.list_counted_calls() == [1]
+
+
+def test_node_warns_if_the_last_report_is_refused(site, capfd):
+    assert "the last report failed" in stop_node_server_in_time(site, capfd, accepted_token="another")
+
+
+def test_node_warns_if_the_exit_cannot_wait_for_the_report(site, capfd):
+    with site.run_node_server():
+        site.registry.report_after_s = 20
+    assert capfd.readouterr().err.count(TOO_LATE) == 1

@@ -43,7 +43,7 @@ class Registry {
     this.#reporter = new Reporter(this.#remote, this.#followers, this.instance);
     this.#tokenCheck = new Schedule(() => this.#checkToken(), clock);
     if (options.report === false) this.#reporter.schedule.stop();
-    else this.#cancelExitReport = sendAtExit(() => this.#reporter.buildLastRequest());
+    else this.#cancelExitReport = sendAtExit(() => this.#reporter.buildLastReport());
   }
 
   /** @param {string} name */

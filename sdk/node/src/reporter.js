@@ -56,12 +56,12 @@ class Reporter {
   }
 
   /** Returns the last report of a process that is exiting, and can't wait for promises. */
-  buildLastRequest() {
+  buildLastReport() {
     const [integration] = this.#listServed();
     if (!integration) return undefined;
     const request = this.#remote.describePost("instances", this.#buildReport(true), !process.exitCode);
     if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
-    return request;
+    return request && { request, warn: integration.warn.bind(integration) };
   }
 
   /** @param {boolean} isLast */

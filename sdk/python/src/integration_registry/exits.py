@@ -1,6 +1,7 @@
 """Lets the last reports be sent when the process ends by itself. Signal handlers are left alone."""
 
 import atexit
+import logging
 import os
 import sys
 import threading
@@ -8,6 +9,8 @@ import time
 from collections import defaultdict
 from collections.abc import Callable
 from typing import NoReturn
+
+log = logging.getLogger("integration_registry")
 
 LAST_REPORT_S = 2.0
 """How long an exit, or `close`, waits for the registry to take the last report."""
@@ -45,7 +48,7 @@ def _exit_after_reports(status: int) -> NoReturn:
             # In a signal handler, this thread may hold a lock that stopping needs.
             finisher = threading.Thread(target=_finish_reports, daemon=True)
             finisher.start()
-            finisher.join(LAST_REPORT_S)
+            finisher.join(LAST_REPORT_S + 0.5)  # It needs a moment to say that it gave up.
     finally:
         _exit_at_once(status)
 
@@ -57,3 +60,5 @@ def _finish_reports(**_: object) -> None:
         stop()
     for reporter in reporters:
         reporter.join(max(0.0, ends_at - time.monotonic()))
+        if reporter.is_alive():
+            log.warning("the last report took too long, so the latest calls may not be counted")
