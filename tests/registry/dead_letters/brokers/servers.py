@@ -33,6 +33,8 @@ ROOT = os.environ.get("RABBITMQ_ROOT", "")
 MAX_BYTES = 4_000_000
 """The maximum message size. It is small, so that tests with messages that are too large remain fast."""
 ERLANG_SPARE = "+S 1:1 +SDio 1 +sbwt none +sbwtdcpu none +sbwtdio none +P 32768 +t 262144"
+KEEP_COUNTS = "-rabbit core_metrics_gc_interval 86400000"
+"""By default, a clean-up every two minutes loses the last counts of closed connections, which can hide a purge."""
 SHARED_RABBITMQ = "REGISTRY_TEST_RABBITMQ"
 """The variable with the URL of the server that all workers use. Each start takes six seconds of processor time."""
 MOCK_KAFKA = """
@@ -135,7 +137,7 @@ class RabbitMQ:
             "RABBITMQ_LOGS": "-",
             "RABBITMQ_MNESIA_BASE": self.resolve_in_chroot(self.home / "mnesia"),
             "RABBITMQ_NODENAME": f"tests-{self.port}@localhost",
-            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": ERLANG_SPARE,
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": f"{ERLANG_SPARE} {KEEP_COUNTS}",
         }
         log = self.home / "rabbitmq.log"
         within = ["chroot", ROOT] if ROOT else []
