@@ -130,15 +130,23 @@ def test_five_people_review_a_change_through_to_release(
     assert violations(zoe) == []
 
 
+def read_signatures(page: Page) -> str:
+    """Read exact times, because ages change between two pages."""
+    signatures = page.locator(".verified .signatures")
+    signatures.wait_for()
+    signatures.locator("time").evaluate_all("times => times.forEach(time => time.textContent = time.dateTime)")
+    return signatures.inner_text()
+
+
 def verify(page: Page, etag: str, picture: Picture) -> None:
     """The ETag of an instance's settings leads to the five signatures, and so does the review page."""
     page.get_by_role("link", name="Verify").first.click()
-    by_hash = page.locator(".verified .signatures").inner_text()
+    by_hash = read_signatures(page)
     page.goto("/verify/")
     page.get_by_label("Content hash").fill(etag)
     page.get_by_role("button", name="Verify").click()
     expect(page.get_by_text("Unchanged since it was signed.")).to_be_visible()
     expect(page.locator(".verified .signatures > li")).to_have_count(5)
     expect(page.locator(".verified .signatures")).to_contain_text("carried over from an earlier round")
-    assert page.locator(".verified .signatures").inner_text() == by_hash
+    assert read_signatures(page) == by_hash
     picture(page, "five-people-6-verified")
