@@ -92,6 +92,7 @@ def change_retries(page: Page) -> None:
     field = page.locator("input:focus")
     expect(field).to_have_value("2")
     expect(field).to_be_in_viewport()
+    page.wait_for_load_state()  # The browser focuses the field, but a script selects its text.
     page.keyboard.type("1")
     page.keyboard.press("Enter")
     page.get_by_text("Submit…").first.click()
