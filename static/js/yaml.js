@@ -71,6 +71,8 @@ if (yaml.text) {
     clearTimeout(yaml.timer);
     yaml.timer = setTimeout(() => yaml.check(), yaml.CHECK_AFTER);
   });
+  // The author may have typed before this script ran.
+  if (yaml.text.value !== yaml.text.defaultValue) yaml.text.dispatchEvent(new Event("input"));
   document.addEventListener("click", (event) => {
     const line = event.target.closest?.("[data-line]")?.dataset.line;
     if (!line) return;

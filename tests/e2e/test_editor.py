@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
@@ -87,6 +88,34 @@ def test_input_is_saved_on_blur_or_after_a_pause(visit: Callable[..., Page]) -> 
     expect(find_field(page, "overview.purpose")).to_be_focused()
     assert load_document()["overview"]["purpose"] == "Rests in the field."
     assert Event.objects.filter(kind="revision.saved").count() == 2
+
+
+@contextmanager
+def delay_scripts(page, url):
+    requests = []
+    page.route("**/js/console.js", lambda route: requests.append(route))
+    page.goto(url, wait_until="commit")
+    yield
+    requests.pop().continue_()
+    page.wait_for_load_state()
+
+
+def test_input_before_the_scripts_arrive_is_saved(visit):
+    page = visit("ann", "")
+    with delay_scripts(page, f"{DESIGN}?edit=overview"):
+        find_field(page, "overview.criticality").select_option("critical")
+        find_field(page, "overview.purpose").fill("Typed")
+    page.keyboard.type(" early.")
+    Author(page).finish()
+    overview = load_document()["overview"]
+    assert (overview["criticality"], overview["purpose"]) == ("critical", "Typed early.")
+
+
+def test_yaml_typed_before_the_scripts_arrive_counts_as_unsaved(visit):
+    page = visit("ann", "")
+    with delay_scripts(page, YAML):
+        find_field(page, "text").fill("sla: {rto: PT1H}")
+    expect(find_status(page)).to_contain_text("Unsaved changes", use_inner_text=True)
 
 
 def test_invalid_values_are_reported_and_stay_in_the_form(visit: Callable[..., Page]) -> None:

@@ -45,6 +45,14 @@ globalThis.controls = {
     return textarea;
   },
 
+  // A reset copy has the original texts as the browser read them, which `defaultValue` doesn't.
+  listChanged(block) {
+    const copy = block.cloneNode(true);
+    for (const form of copy.querySelectorAll("form")) form.reset();
+    const originals = copy.querySelectorAll(".entry");
+    return [...block.querySelectorAll(".entry")].filter((entry, index) => entry.value !== originals[index].value);
+  },
+
   // Text that is no choice stays until someone changes it.
   setText(entry, text) {
     if (entry.options && ![...entry.options].some(({ value }) => value === text)) entry.add(new Option(text, text));

@@ -45,6 +45,20 @@ globalThis.writing = {
     if (block && inputCount === this.inputCount) arrive(block);
   },
 
+  // Takes over the form that came with the page, in which the author may have typed before this script ran.
+  adoptForm(block) {
+    syncing.form = block.dataset.block;
+    history.replaceState(null, "", documentPage.root.dataset.url);
+    const { activeElement } = document;
+    const changedEntries = controls.listChanged(block);
+    activeElement.blur();
+    for (const entry of changedEntries) entry.dispatchEvent(new Event("input", { bubbles: true }));
+    fields.tidy();
+    const value = block.querySelector("[data-place]:has([autofocus])");
+    if (changedEntries.length) activeElement.focus();
+    else if (value) fields.focus(value).scrollIntoView({ block: "center", behavior: "instant" });
+  },
+
   closeForm() {
     const block = documentPage.root.querySelector(".is-open");
     block.tabIndex = -1;
@@ -315,13 +329,6 @@ documentPage.redraw = () => syncing.ask("page");
 documentPage.replace = (fresh) => fields.keepFocus(() => syncing.replace(documentPage.root, fresh));
 editQueue.load();
 decisions.adoptOldForms();
+for (const block of documentPage.root.querySelectorAll(".is-open")) writing.adoptForm(block);
 syncing.send();
-for (const block of documentPage.root.querySelectorAll(".is-open")) {
-  syncing.form = block.dataset.block;
-  const value = block.querySelector("[data-place]:has([autofocus])");
-  // The browser may have focused it before this script ran.
-  document.activeElement.blur();
-  if (value) fields.focus(value).scrollIntoView({ block: "center", behavior: "instant" });
-  history.replaceState(null, "", documentPage.root.dataset.url);
-}
 connection.poll();
