@@ -88,9 +88,18 @@ class Model:
                 )
             for deletion in self.deletions:
                 counts = not deletion.is_undone or (deletion.person == typed.person and self.is_contested(typed))
-                is_replaced |= counts and deletion.tag == typed.target[0] and typed.text in deletion.seen
+                is_replaced |= counts and deletion.tag == typed.target[0] and self.was_known(typed, deletion)
             if not is_replaced:
                 yield f"lost: {typed}, where the draft has {end.get(typed.target)}"
+
+    def was_known(self, typed, deletion):
+        """Until the answer to one's undo arrives, the page shows the undone text instead of the one before it."""
+        texts = {typed.text}
+        for later in self.inputs:
+            is_own_undo = later.is_undone and later.person == deletion.person
+            if is_own_undo and later.target == typed.target and later.seen == typed.text:
+                texts.add(later.text)
+        return not texts.isdisjoint(deletion.seen)
 
     def is_contested(self, typed):
         others = [other.person for other in self.inputs if other.target == typed.target]

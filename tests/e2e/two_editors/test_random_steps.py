@@ -79,3 +79,11 @@ def test_the_model_finds_text_in_the_next_row_and_a_wrong_deletion():
     lost, *others = model.list_faults(document, {"ann": []})
     assert lost.startswith("lost")
     assert others == ["nobody wanted 'MINE' in ('row-1', 'code')", "nobody deleted row-3", "row-2 is not deleted"]
+
+
+@pytest.mark.parametrize(("seen", "is_lost"), [("second", False), ("E1", True)])
+def test_the_model_accepts_a_deletion_while_the_undone_text_is_still_shown(seen, is_lost):
+    target = ("row-1", "code")
+    inputs = [Input("ann", target, "E1", "first"), Input("ann", target, "first", "second", is_undone=True)]
+    model = Model({}, inputs, [Deletion("ann", "row-1", [seen])])
+    assert any(model.find_lost({}, {"ann": []})) == is_lost
