@@ -100,6 +100,7 @@ MIDDLEWARE = [
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "allauth.account.middleware.AccountMiddleware",
     "server.middleware.AdviceMiddleware",
+    "console.omissions.OmissionsMiddleware",
     "server.withholding.WithholdingMiddleware",
     "server.access.AccessMiddleware",
     "console.error_pages.DomainErrorMiddleware",

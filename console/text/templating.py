@@ -14,6 +14,7 @@ _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^
 _SPOKEN_ATTRIBUTES = re.compile(r"""(\s(?:title|aria-label|alt)=)("[^"]*"|'[^']*')""", re.IGNORECASE)
 _BUILTINS = [
     "django.templatetags.static",
+    "console.omissions",
     "console.templatetags.formatting",
     "console.templatetags.markup",
     "console.templatetags.refusals",
