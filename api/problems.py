@@ -162,8 +162,7 @@ class ProblemMiddleware:
 
 
 def _describe_status(response: HttpResponseBase) -> str:
-    phrase = responses.get(response.status_code)
-    return f"{phrase}." if phrase else ""
+    return f"{response.reason_phrase}." if response.status_code in responses else ""
 
 
 @csrf_exempt

@@ -11,6 +11,7 @@ from django.http.response import HttpResponseBase
 from django.shortcuts import render
 from django.template import loader
 from django.views.decorators.csrf import requires_csrf_token
+from psycopg.errors import DiskFull
 
 from console.forms.form_pages import Link
 from console.requests import PageRequest
@@ -61,6 +62,11 @@ UNAVAILABLE = {
     "message": "The database is not responding. Your changes were not saved, but your text is still in the form: go "
     "back and try again in a minute. Services keep their live settings.",
 }
+DISK_FULL = {
+    "title": "The database's disk is full",
+    "message": "Your changes were not saved, but your text is still in the form. Tell the people who run the registry, "
+    "and try again when they have made room. Services keep their live settings.",
+}
 
 
 def render_error(
@@ -102,10 +108,16 @@ def handle_not_found(request: HttpRequest, exception: Exception) -> HttpResponse
 
 def handle_server_error(request: PageRequest) -> HttpResponse:
     """Answer an unexpected error. The status is 503 while the database is unavailable, so that clients retry."""
-    if not is_database_unavailable(sys.exc_info()[1]):
+    error = sys.exc_info()[1]
+    if error and isinstance(error.__cause__, DiskFull):
+        texts, reason = DISK_FULL, DISK_FULL["title"]
+    elif is_database_unavailable(error):
+        texts, reason = UNAVAILABLE, None
+    else:
         return HttpResponseServerError(loader.render_to_string("server_error.html", SERVER_ERROR))
-    page = loader.render_to_string("server_error.html", UNAVAILABLE)
-    return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, headers={"Retry-After": "5"})
+    page = loader.render_to_string("server_error.html", texts)
+    # The API answers with the reason in place of the page.
+    return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, reason=reason, headers={"Retry-After": "5"})
 
 
 def is_database_unavailable(error: BaseException | None) -> bool:

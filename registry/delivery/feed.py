@@ -59,7 +59,7 @@ class Feed(threading.Thread):
         self.wake_event = threading.Event()
         self.stop_event = threading.Event()
         self.reload_due_at = self.note_due_at = self.save_due_at = self.confirm_due_at = 0.0
-        self.is_unsaved = False
+        self.is_unsaved = self.has_failed_to_save = False
 
     # --- called by others ---------------------------------------------------------------------------------------
 
@@ -190,9 +190,11 @@ class Feed(threading.Thread):
         started_at = time.monotonic()
         try:
             snapshot_file.save(self.file, self.state)
-            self.is_unsaved = False
+            self.is_unsaved = self.has_failed_to_save = False
         except OSError as error:
-            log.error("the snapshot cannot be kept in %s: %s", self.file, error.strerror)
+            if not self.has_failed_to_save:
+                log.error("the snapshot cannot be kept in %s: %s", self.file, error.strerror)
+            self.has_failed_to_save = True
         self.save_due_at = time.monotonic() + 20 * (time.monotonic() - started_at)
 
 

@@ -41,6 +41,18 @@ def test_the_manual_stays_readable_and_signs_nobody_out(database_is_away, addres
     assert "registry_session" not in response.cookies
 
 
+@pytest.mark.parametrize("address", ["/", "/api/v1/integrations"])
+def test_a_full_disk_is_named(db, address):
+    def fail_for_lack_of_room(execute, sql, params, many, context):
+        return execute(sql if "SAVEPOINT" in sql else "DO $$ BEGIN RAISE disk_full; END $$", None, False, context)
+
+    client = Client(raise_request_exception=False, headers={"Authorization": f"Bearer reg_aaaaaaaa_{'a' * 43}"})
+    client.cookies["registry_session"] = "x" * 32
+    with connection.execute_wrapper(fail_for_lack_of_room):
+        response = client.get(address)
+    assert response.status_code == 503 and "disk is full" in response.text
+
+
 def test_other_database_errors_return_500(db, monkeypatch):
     def run_invalid_query(*_):
         with connection.cursor() as cursor:

@@ -179,3 +179,15 @@ def test_unreachable_database_is_retried(transactional_db: None, tmp_path: Path)
     feed.stop()
     feed.join(10)
     assert changes
+
+
+def test_a_snapshot_that_cannot_be_saved_is_logged_once_and_saved_when_it_can(followed, tmp_path, caplog):
+    followed.feed.file = tmp_path / "missing" / "snapshot"
+    followed.poll()
+    for _ in range(3):
+        followed.feed._save()
+    assert caplog.text.count("cannot be kept") == 1
+
+    followed.feed.file.parent.mkdir()
+    followed.feed._save()
+    assert snapshot_file.load(followed.feed.file)
