@@ -15,7 +15,7 @@ READS_FOREIGN_TEXT = (
     # Documents and notes that people wrote.
     "registry/formats/importers/",
     "registry/design/rules/standard_rows.py",
-    "registry/design/rules/topics.py",
+    "registry/design/rules/interfaces/topics.py",
     # Errors of other programs and libraries that have no code.
     "console/accounts/openid_connect.py",
     "registry/brokers/nats.py",

@@ -9,7 +9,7 @@ from registry.design.record import DesignRecord, labels, pointers
 from registry.design.record.base import Part
 from registry.design.record.documents import get_part_type
 from registry.design.rules import CROSS_RULES, RULES, Rule
-from registry.design.rules.landscape import MIRRORS
+from registry.design.rules.across.landscape import MIRRORS
 
 _EXAMPLE = re.compile(r"(Bad|Example): (.*?)(?: (?:Good|Better): (.*?))?(?=$| Bad: )", re.DOTALL)
 ACROSS_INTEGRATIONS = "Across integrations"

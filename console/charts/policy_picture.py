@@ -10,7 +10,7 @@ from registry.design.record.contracts import CALL_PROTOCOLS, Contract
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations
 from registry.design.record.policy import OperationPolicy, Policy, Retry
-from registry.design.rules.retry import join_with_and
+from registry.design.rules.calls.retry import join_with_and
 
 MAX_PICTURES = 6
 MIN_LABELED_PERCENT = 11

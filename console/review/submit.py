@@ -14,6 +14,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.accounts import single_sign_on
 from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
+from console.document.blocks.listing import build_tree
 from console.document.comparing.change_list import list_changes
 from console.document.links import build_field_url
 from console.document.nodes import Node
@@ -26,7 +27,7 @@ from registry.access import permissions
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.design.rules import unread_text
+from registry.design.rules.texts import unread_text
 from registry.models import (
     Integration,
     Person,
@@ -146,7 +147,7 @@ def _render_submit_page(
     by_path = {problem.path: problem for problem in problems or []}
     findings = revisions.list_findings(draft)
     justifications = readiness.load_last_justifications(integration, findings)
-    root = Node.from_record(draft.record)
+    root = build_tree(draft.record)
     questions = []
     for number, finding in enumerate(findings):
         last_text = justifications.get(finding.key, "")

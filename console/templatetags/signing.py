@@ -7,7 +7,7 @@ from django.template.loader import render_to_string
 
 from registry.access import permissions
 from registry.design.diff import Consequence
-from registry.design.rules.impact import Impact
+from registry.design.rules.across.impact import Impact
 from registry.models import Person, Review
 from registry.services.review import threads
 

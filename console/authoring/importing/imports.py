@@ -30,7 +30,8 @@ from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
-from registry.design.rules import check, merge_equal_findings, unread_text
+from registry.design.rules import check, merge_equal_findings
+from registry.design.rules.texts import unread_text
 from registry.formats import importers
 from registry.formats.importers.stated_values import keep_stated_values
 from registry.models import Integration, Person, Revision, System, Team, Upload

@@ -13,9 +13,10 @@ from ..record.contracts import Contract
 from ..record.findings import Finding, Repair, Severity
 from ..record.operation_policies import narrow_to_operation
 from ..record.policy import OPERATION_PARTS, EnvironmentPolicy, OperationPolicy, Policy
-from . import house, release_0_4
-from .answers import apply_answers
-from .open_details import may_stay_open
+from . import house
+from .adjusting import release_0_4
+from .adjusting.answers import apply_answers
+from .adjusting.open_details import may_stay_open
 from .repairs import locate_repair
 
 P = TypeVar("P", bound=Part)

@@ -24,7 +24,7 @@ from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
 from .base import NO_CONTRACT, Rule, RuleResults, Scope, add, rule
-from .testing import FAILURES
+from .operating.testing import FAILURES
 
 CRITICALITIES = ("critical", "high", "medium", "low")
 TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}

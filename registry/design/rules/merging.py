@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from ..record.findings import Finding, Repair
 from .base import RULES
-from .retry import join_with_and
+from .calls.retry import join_with_and
 
 MIN_EQUAL_FINDINGS = 5
 MAX_NAMED_SUBJECTS = 30

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from registry.design.record.repeats import UNSAFE_METHODS
-from registry.design.rules.keyless_writes import KEY_HEADER
+from registry.design.rules.calls.keyless_writes import KEY_HEADER
 
 Values = dict[str, Any]
 

@@ -12,7 +12,7 @@ from registry.design.definitions.envelopes import has_whole_envelope
 from registry.design.record import characters, documents, pointers
 from registry.design.record.events import Event
 from registry.design.rules.base import Scope, iter_scopes
-from registry.design.rules.events import check_event_envelope
+from registry.design.rules.interfaces.events import check_event_envelope
 
 from .base import Importer, ImportOptions, ImportResult, Note
 from .descriptions.asyncapi import ASYNCAPI

@@ -22,7 +22,7 @@ from registry.design.rules import (
     check_across,
     collect_facts,
 )
-from registry.design.rules.chains import MAX_CHAIN_LENGTH
+from registry.design.rules.across.chains import MAX_CHAIN_LENGTH
 from registry.models import Compatibility, IndexedContract, IndexedEvent, IndexedTopic, Revision
 from registry.services.authoring import older_versions
 

@@ -14,7 +14,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_effective_topics
 from registry.design.record.findings import Finding, Severity
 from registry.design.record.ordering import Ordering
-from registry.design.rules.facts import compute_numbers, compute_overrides
+from registry.design.rules.across.facts import compute_numbers, compute_overrides
 from registry.models import (
     IndexedContract,
     IndexedEvent,

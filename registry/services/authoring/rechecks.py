@@ -8,7 +8,7 @@ from django.db.models import Max
 from django.utils import timezone
 
 from registry.design.record.findings import Finding
-from registry.design.rules import keyless_writes
+from registry.design.rules.calls import keyless_writes
 from registry.models import Event, Integration, Revision
 from registry.models.live_periods import is_live
 from registry.services import compared_contracts, locks

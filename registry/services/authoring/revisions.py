@@ -13,7 +13,8 @@ from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord
 from registry.design.record.upgrades import FORMAT
-from registry.design.rules import check, merge_equal_findings, privacy, sort_findings
+from registry.design.rules import check, merge_equal_findings, sort_findings
+from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
 from registry.design.writing.old_defaults import follow_defaults

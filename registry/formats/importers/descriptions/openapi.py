@@ -8,7 +8,7 @@ from typing import Any, get_args
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import ParameterLocation, ParameterType
 from registry.design.record.repeats import UNSAFE_METHODS
-from registry.design.rules.keyless_writes import KEY_HEADER
+from registry.design.rules.calls.keyless_writes import KEY_HEADER
 
 from .. import keyless_writes
 from ..base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing

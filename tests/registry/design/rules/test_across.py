@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
 from registry.design.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
-from registry.design.rules.landscape import MIRRORS
+from registry.design.rules.across.landscape import MIRRORS
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT

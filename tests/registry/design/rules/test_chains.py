@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.design.rules.chains import MAX_CHAIN_LENGTH, MAX_STEPS, Chain, Network
-from registry.design.rules.facts import Call, Numbers, Owner
+from registry.design.rules.across.chains import MAX_CHAIN_LENGTH, MAX_STEPS, Chain, Network
+from registry.design.rules.across.facts import Call, Numbers, Owner
 
 SYSTEMS = "abcdef"
 

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.design.record.policy import Retry
-from registry.design.rules.retry import may_repeat_completed_call
+from registry.design.rules.calls.retry import may_repeat_completed_call
 
 
 @pytest.mark.parametrize(

@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from ..definitions import schema_traversal, schemas
-from ..definitions.bodies import WITH_JSON, get_body, validate_example
-from ..definitions.envelopes import has_whole_envelope
-from ..record.base import Part
-from ..record.events import Event
-from ..record.findings import Severity
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ...definitions import schema_traversal, schemas
+from ...definitions.bodies import WITH_JSON, get_body, validate_example
+from ...definitions.envelopes import has_whole_envelope
+from ...record.base import Part
+from ...record.events import Event
+from ...record.findings import Severity
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 
 _EVENT_FORMS = {
     "source": (r"[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]+", "is not a URI", "https://orders.example.com/orders"),

@@ -2,11 +2,11 @@
 
 from decimal import Decimal
 
-from ..record.base import format_duration, to_seconds
-from ..record.durations import format_seconds
-from ..record.findings import Severity
-from ..record.sla import ServiceLevels
-from .base import RuleResults, Scope, rule
+from ...record.base import format_duration, to_seconds
+from ...record.durations import format_seconds
+from ...record.findings import Severity
+from ...record.sla import ServiceLevels
+from ..base import RuleResults, Scope, rule
 
 MONTH = 30 * 86_400
 

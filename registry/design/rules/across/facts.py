@@ -4,13 +4,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..definitions.schemas import hash_schema
-from ..record import DesignRecord, pointers
-from ..record.base import to_seconds
-from ..record.contracts import CALL_PROTOCOLS
-from ..record.derived_values import list_effective_topics
-from ..record.findings import RelatedPlace
-from ..record.policy import Policy
+from ...definitions.schemas import hash_schema
+from ...record import DesignRecord, pointers
+from ...record.base import to_seconds
+from ...record.contracts import CALL_PROTOCOLS
+from ...record.derived_values import list_effective_topics
+from ...record.findings import RelatedPlace
+from ...record.policy import Policy
 
 FIELDS = {
     "attempts": "retry.max_retries",

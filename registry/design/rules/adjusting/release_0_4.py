@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from ..record.findings import Finding, Severity
+from ...record.findings import Finding, Severity
 
 NEW_WARNINGS = ("event-consumer-unknown", "sampling-percent-missing")
 """The third, `retry-cap-below-base` for listed delays, shares its code with an old case. Its rule tells them apart."""

@@ -3,10 +3,10 @@
 import re
 from typing import NamedTuple
 
-from ..record import DesignRecord
-from ..record.findings import Severity
-from ..record.testing import Testing
-from .base import RuleResults, Scope, rule
+from ...record import DesignRecord
+from ...record.findings import Severity
+from ...record.testing import Testing
+from ..base import RuleResults, Scope, rule
 
 
 class Failure(NamedTuple):

@@ -8,10 +8,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ..record import DesignRecord
-from ..record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
+from ...record import DesignRecord
+from ...record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
+from ..base import Rule, sort_findings
 from . import cross_rules  # noqa: F401  (the import registers the rules)
-from .base import Rule, sort_findings
 from .facts import Fact, Facts, to_related_place
 from .landscape import CROSS_RULES, MIRRORS, Landscape, Remark
 

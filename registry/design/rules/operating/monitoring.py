@@ -3,16 +3,16 @@
 import re
 from decimal import Decimal
 
-from ..quantities.plurals import format_count
-from ..record import DesignRecord
-from ..record.base import format_duration, to_seconds
-from ..record.durations import format_ms
-from ..record.findings import Severity
-from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .breaker import describe_late_alert
-from .repairs import set_value
-from .standard_rows import is_standard_metric
+from ...quantities.plurals import format_count
+from ...record import DesignRecord
+from ...record.base import format_duration, to_seconds
+from ...record.durations import format_ms
+from ...record.findings import Severity
+from ...record.monitoring import AlertRoute, Metric, Monitoring, Tracing
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..calls.breaker import describe_late_alert
+from ..repairs import set_value
+from ..standard_rows import is_standard_metric
 
 KEY_METRICS = {
     "requests": ("SABF", r"request|message|file"),

@@ -5,14 +5,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from ..definitions import schema_traversal, schemas
-from ..definitions.bodies import WITH_JSON, get_body
-from ..record import DesignRecord, pointers
-from ..record.base import Part
-from ..record.contracts import Definition
-from ..record.findings import Finding, Severity
-from ..secret_text import FURTHER_KEY, SECRET, has_iban
-from .base import RuleResults, Scope, rule
+from ...definitions import schema_traversal, schemas
+from ...definitions.bodies import WITH_JSON, get_body
+from ...record import DesignRecord, pointers
+from ...record.base import Part
+from ...record.contracts import Definition
+from ...record.findings import Finding, Severity
+from ...secret_text import FURTHER_KEY, SECRET, has_iban
+from ..base import RuleResults, Scope, rule
 
 PERSONAL = re.compile(
     r"e[-_]?mail|phone|mobile|birth|\bdob\b|\bssn\b|social_?security|passport|tax_?id|iban|account_?number|"

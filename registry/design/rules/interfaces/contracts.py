@@ -4,19 +4,19 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 
-from ..record import DesignRecord, labels, pointers
-from ..record.base import Part, format_duration, to_seconds
-from ..record.contracts import ASK_FOR_RETRY, HTTP, Authentication, BaseUrl, Contract, ErrorRow, Operation
-from ..record.derived_values import list_named_operations
-from ..record.documents import dump
-from ..record.findings import Repair, Severity
-from ..record.repeats import UNSAFE_METHODS
-from ..record.testing import Pact
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .completeness import CRITICALITIES
-from .repairs import set_value
-from .retry import join_with_and
-from .standard_rows import is_standard_refresh
+from ...record import DesignRecord, labels, pointers
+from ...record.base import Part, format_duration, to_seconds
+from ...record.contracts import ASK_FOR_RETRY, HTTP, Authentication, BaseUrl, Contract, ErrorRow, Operation
+from ...record.derived_values import list_named_operations
+from ...record.documents import dump
+from ...record.findings import Repair, Severity
+from ...record.repeats import UNSAFE_METHODS
+from ...record.testing import Pact
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..calls.retry import join_with_and
+from ..completeness import CRITICALITIES
+from ..repairs import set_value
+from ..standard_rows import is_standard_refresh
 
 DAY = 86_400
 YEAR = 366 * DAY

@@ -2,12 +2,12 @@
 
 import re
 
-from ..record.contracts import Contract, Operation
-from ..record.derived_values import list_named_operations
-from ..record.findings import Severity
-from ..record.policy import OperationPolicy
-from ..record.repeats import UNSAFE_METHODS
-from .base import RuleResults, Scope, rule
+from ...record.contracts import Contract, Operation
+from ...record.derived_values import list_named_operations
+from ...record.findings import Severity
+from ...record.policy import OperationPolicy
+from ...record.repeats import UNSAFE_METHODS
+from ..base import RuleResults, Scope, rule
 from .retry import may_repeat_completed_call
 
 CODE = "write-without-key"

@@ -1,10 +1,10 @@
 """Timeouts: each must be able to fire, and the whole call must fit its budget."""
 
-from ..record.durations import format_ms
-from ..record.findings import Repair, Severity
-from ..record.policy import Policy
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .repairs import set_time, set_value
+from ...record.durations import format_ms
+from ...record.findings import Repair, Severity
+from ...record.policy import Policy
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..repairs import set_time, set_value
 
 MIN_MS = 10
 """What Polly takes at least."""

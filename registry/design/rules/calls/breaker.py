@@ -2,12 +2,12 @@
 
 from decimal import Decimal
 
-from ..quantities.plurals import format_count
-from ..record.durations import format_ms, format_seconds
-from ..record.findings import Severity
-from ..record.policy import CircuitBreaker, Policy
-from .base import RuleResults, Scope, rule
-from .repairs import set_value
+from ...quantities.plurals import format_count
+from ...record.durations import format_ms, format_seconds
+from ...record.findings import Severity
+from ...record.policy import CircuitBreaker, Policy
+from ..base import RuleResults, Scope, rule
+from ..repairs import set_value
 
 USUAL_MINIMUM_CALLS = 10
 DEFAULT_MINIMUM_CALLS = 100

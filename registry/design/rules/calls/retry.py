@@ -5,16 +5,16 @@ from decimal import Decimal
 
 from registry.design.quantities.plurals import format_count
 
-from ..record import labels
-from ..record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
-from ..record.durations import format_ms, format_waits
-from ..record.findings import Repair, Severity
-from ..record.operation_policies import list_ordinary_operations
-from ..record.policy import DAY_MS, Retry
-from ..record.repeats import UNSAFE_METHODS
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .repairs import set_time, set_value
-from .standard_rows import UNAVAILABLE_STATUSES
+from ...record import labels
+from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
+from ...record.durations import format_ms, format_waits
+from ...record.findings import Repair, Severity
+from ...record.operation_policies import list_ordinary_operations
+from ...record.policy import DAY_MS, Retry
+from ...record.repeats import UNSAFE_METHODS
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..repairs import set_time, set_value
+from ..standard_rows import UNAVAILABLE_STATUSES
 
 MANY_RETRIES = 5
 RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)

@@ -1,8 +1,8 @@
 """Policies of single operations: whether calls can be matched to them."""
 
-from ..record.contracts import Contract, Operation
-from ..record.findings import Severity
-from ..record.operation_policies import (
+from ...record.contracts import Contract, Operation
+from ...record.findings import Severity
+from ...record.operation_policies import (
     find_operation,
     find_repeated_base_path,
     format_pattern,
@@ -10,8 +10,8 @@ from ..record.operation_policies import (
     list_own_policies,
     normalize_path,
 )
-from ..record.policy import OperationPolicy
-from .base import RuleResults, Scope, rule
+from ...record.policy import OperationPolicy
+from ..base import RuleResults, Scope, rule
 
 
 @rule("operation-policy-unmatched", Severity.ERROR, "A policy that applies to no call", on=OperationPolicy)

@@ -3,10 +3,10 @@
 import re
 from collections.abc import Iterator, Sequence
 
-from ..record import DesignRecord, pointers
-from ..record.policy import Policy
-from ..unread_text import SUBJECTS, Statement, group_notes, list_overview_statements, list_statements
-from .base import MergedResults, Scope, merged_rule
+from ...record import DesignRecord, pointers
+from ...record.policy import Policy
+from ...unread_text import SUBJECTS, Statement, group_notes, list_overview_statements, list_statements
+from ..base import MergedResults, Scope, merged_rule
 
 CODES = ("note-beside-blank", "note-contradicts")
 MAIN_FIELDS = {"retry": "max_retries", "circuit_breaker": "failure_percent", "timeouts": "read_ms"}

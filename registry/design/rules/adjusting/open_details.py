@@ -1,8 +1,8 @@
 """Details that an author may not know, and without which a record still works (ADR 45)."""
 
-from ..record import DesignRecord, pointers
-from ..record.contracts import CALL_PROTOCOLS
-from ..record.findings import Finding
+from ...record import DesignRecord, pointers
+from ...record.contracts import CALL_PROTOCOLS
+from ...record.findings import Finding
 
 
 def may_stay_open(finding: Finding, record: DesignRecord) -> bool:

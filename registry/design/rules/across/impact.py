@@ -3,13 +3,13 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ..quantities.plurals import format_count
-from ..record.durations import format_ms
-from ..record.findings import MAX_OTHERS, RelatedPlace
+from ...quantities.plurals import format_count
+from ...record.durations import format_ms
+from ...record.findings import MAX_OTHERS, RelatedPlace
+from ..calls.retry import join_with_and
 from .chains import LIMITLESS, Network, WorstChain
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
 from .landscape import Landscape, format_owners, format_route
-from .retry import join_with_and
 
 MAX_CALLS = 30
 """Changed contracts looked at."""

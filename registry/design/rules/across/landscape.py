@@ -5,12 +5,12 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Self
 
-from ..record.base import Part
-from ..record.findings import Severity
-from .base import RULES, Rule, add, extract_help
+from ...record.base import Part
+from ...record.findings import Severity
+from ..base import RULES, Rule, add, extract_help
+from ..calls.retry import join_with_and
 from .chains import Chain, Network
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic
-from .retry import join_with_and
 
 MAX_NAMED = 3
 

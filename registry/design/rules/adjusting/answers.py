@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from ..record import DesignRecord
-from ..record.answers import Answer, find_answer
-from ..record.findings import Finding
-from ..record.policy import LIMITS_BY_ACTION
+from ...record import DesignRecord
+from ...record.answers import Answer, find_answer
+from ...record.findings import Finding
+from ...record.policy import LIMITS_BY_ACTION
 
 
 def apply_answers(findings: Iterable[Finding], record: DesignRecord) -> Iterator[Finding]:

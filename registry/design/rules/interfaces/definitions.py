@@ -1,13 +1,13 @@
 """What each protocol needs: sources that can be read, exchanges and keys that agree, names and times of files."""
 
-from ..definitions import files, graphql, proto, routing, schedules, sources
-from ..definitions.syntax_problems import SyntaxProblem
-from ..fields.specs import get_specs
-from ..record import labels
-from ..record.contracts import Definition
-from ..record.findings import Severity
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .repairs import set_value
+from ...definitions import files, graphql, proto, routing, schedules, sources
+from ...definitions.syntax_problems import SyntaxProblem
+from ...fields.specs import get_specs
+from ...record import labels
+from ...record.contracts import Definition
+from ...record.findings import Severity
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..repairs import set_value
 
 
 def _read_proto(scope: Scope[Definition]) -> proto.ParseResult | None:

@@ -1,9 +1,9 @@
 """What is signed must be what is read: no text holds characters that cannot be seen or that reorder others."""
 
-from ..record import DesignRecord, pointers
-from ..record.characters import describe_hidden
-from ..record.findings import Severity
-from .base import RuleResults, Scope, rule
+from ...record import DesignRecord, pointers
+from ...record.characters import describe_hidden
+from ...record.findings import Severity
+from ..base import RuleResults, Scope, rule
 
 
 @rule("invisible-characters", Severity.ERROR, "Invisible characters", on=DesignRecord)

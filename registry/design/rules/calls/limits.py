@@ -1,12 +1,12 @@
 """Rate limits: whether they agree with each other, with the traffic expected and with the provider."""
 
-from ..quantities.plurals import format_count
-from ..record.contracts import HTTP
-from ..record.durations import format_ms
-from ..record.findings import Severity
-from ..record.policy import Policy, RateLimit
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .repairs import set_value
+from ...quantities.plurals import format_count
+from ...record.contracts import HTTP
+from ...record.durations import format_ms
+from ...record.findings import Severity
+from ...record.policy import Policy, RateLimit
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..repairs import set_value
 
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
 

@@ -2,16 +2,16 @@
 
 import re
 
-from .. import attached_files
-from ..note_markup import list_undrawn_words
-from ..record import DesignRecord
-from ..record.answers import Answer
-from ..record.documents import is_empty_place
-from ..record.findings import Severity
-from ..record.notes import Attachment, Note
-from ..record.overview import Overview
-from ..record.pointers import format_key_step
-from .base import RuleResults, Scope, rule
+from ... import attached_files
+from ...note_markup import list_undrawn_words
+from ...record import DesignRecord
+from ...record.answers import Answer
+from ...record.documents import is_empty_place
+from ...record.findings import Severity
+from ...record.notes import Attachment, Note
+from ...record.overview import Overview
+from ...record.pointers import format_key_step
+from ..base import RuleResults, Scope, rule
 
 _CODE = re.compile(r"^ {0,3}(```|~~~).*?(?:^ {0,3}\1|\Z)|`[^`\n]*`", re.MULTILINE | re.DOTALL)
 _PICTURE = re.compile(r"!\[[^\]\n]{0,500}\]\(<?([^\s<>()]{1,500})")

@@ -3,21 +3,21 @@
 import difflib
 import re
 
-from ..record import DesignRecord, pointers
-from ..record.base import Part, format_duration, to_seconds
-from ..record.consistency import Consistency
-from ..record.deduplication import Deduplication
-from ..record.derived_values import derive_key, is_global
-from ..record.durations import format_ms, format_seconds
-from ..record.events import Event
-from ..record.findings import Repair, Severity
-from ..record.ordering import Ordering
-from ..record.saga import Saga
-from ..record.topics import Topic
-from ..record.topology import Topology
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
-from .repairs import set_value
-from .standard_rows import is_standard_procedure
+from ...record import DesignRecord, pointers
+from ...record.base import Part, format_duration, to_seconds
+from ...record.consistency import Consistency
+from ...record.deduplication import Deduplication
+from ...record.derived_values import derive_key, is_global
+from ...record.durations import format_ms, format_seconds
+from ...record.events import Event
+from ...record.findings import Repair, Severity
+from ...record.ordering import Ordering
+from ...record.saga import Saga
+from ...record.topics import Topic
+from ...record.topology import Topology
+from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..repairs import set_value
+from ..standard_rows import is_standard_procedure
 
 _TOPIC_REFERENCES: dict[type[Part], tuple[str, ...]] = {
     Event: ("event-topic-unknown", "topic"),

@@ -6,16 +6,16 @@ from typing import Any
 
 from registry.design.quantities.plurals import format_count
 
-from ..record.base import format_duration
-from ..record.contracts import Contract
-from ..record.durations import format_ms
-from ..record.events import Event as EventPart
-from ..record.findings import Severity
-from ..record.overview import Overview
-from ..record.policy import RateLimit, Retry, Timeouts
-from ..record.topics import Topic as TopicPart
+from ...record.base import format_duration
+from ...record.contracts import Contract
+from ...record.durations import format_ms
+from ...record.events import Event as EventPart
+from ...record.findings import Severity
+from ...record.overview import Overview
+from ...record.policy import RateLimit, Retry, Timeouts
+from ...record.topics import Topic as TopicPart
+from ..completeness import CRITICALITIES
 from .chains import Chain, Limit, Network, WorstChain
-from .completeness import CRITICALITIES
 from .facts import Call, Facts, Topic
 from .landscape import MAX_NAMED, Landscape, Remark, cross_rule, format_owners, format_route
 

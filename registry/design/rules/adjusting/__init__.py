@@ -1,0 +1,1 @@
+"""What weakens or removes a finding after a rule has made it."""

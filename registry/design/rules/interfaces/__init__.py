@@ -1,0 +1,1 @@
+"""Rules for what the parties exchange: contracts, definitions, events and topics."""

@@ -1,0 +1,1 @@
+"""Rules for running an integration: service levels, monitoring and tests."""

@@ -1,0 +1,1 @@
+"""Rules for what people write: notes, secrets, personal data and hidden characters."""
