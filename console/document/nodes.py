@@ -1,40 +1,25 @@
-"""A place as the document shows it: in its block, with its label and its answer. Templates walk it by field names."""
+"""A place as the document shows it, and the block in which it stands."""
 
-from collections.abc import Iterator, Mapping
-from functools import cache, cached_property
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import ClassVar
 
-from registry.design.record import documents, labels
-from registry.design.record.answers import Answer
+from console.document.answered_places import AnsweredPlace
+from console.document.pickers import Names
+from registry.design.record import DesignRecord, labels
 from registry.design.record.findings import Problem
-from registry.design.writing.places import Place
-
-if TYPE_CHECKING:
-    from console.document.blocks.base import Block
 
 NEW_ROW = "~new"
 """Stands for the identity of a table's empty last row, until something is typed into it."""
 
 
-@cache
-def _load_blocks() -> Mapping[str, "Block"]:
-    # The blocks work on nodes, so they import this module.
-    from console.document.blocks.listing import BLOCKS
+class Node(AnsweredPlace):
+    """Templates walk it by field names. `blocks.listing.build_tree` makes the nodes of a record."""
 
-    return BLOCKS
+    BLOCKS: ClassVar[Mapping[str, "Block"]]
+    OUTER_PATTERNS: ClassVar[set[str]]
+    """Of the places that have blocks inside them."""
 
-
-@cache
-def _list_outer_patterns() -> frozenset[str]:
-    """Return the patterns of the places that have blocks inside them."""
-    patterns: set[str] = set()
-    for pattern in _load_blocks():
-        steps = pattern.split(".")
-        patterns.update(".".join(steps[:length]) for length in range(len(steps)))
-    return frozenset(patterns)
-
-
-class Node(Place):
     typed: str | None = None
     """In a form: the text as it was typed. `stored` is then the last value that could be read."""
     problem: Problem | None = None
@@ -44,35 +29,11 @@ class Node(Place):
     """In a comparison: "changed", or "added" or "removed" for an item and everything in it."""
     moved_from = 0
     """In a comparison: the earlier position of a moved item, counted from 1."""
-    has_new_answer = False
 
     @property
     def is_typed(self) -> bool:
         """An attachment's hash follows from its file."""
         return self.is_value and self.pattern != "attachments.*.sha256"
-
-    @cached_property
-    def answers_by_pointer(self) -> Mapping[str | None, Answer]:
-        if self.parent:
-            return self.parent.answers_by_pointer
-        return {answer.about: answer for answer in self.stored.answers}
-
-    @cached_property
-    def answer(self) -> Answer | None:
-        """What stands in place of this value or block."""
-        if not self.answers_by_pointer or self.pointer not in self.answers_by_pointer:
-            return None
-        if documents.dump(self.stored) not in (None, {}, []):
-            return None
-        return self.answers_by_pointer[self.pointer]
-
-    @property
-    def answer_text(self) -> str:
-        return self.answer.text if self.answer else ""
-
-    def set_answer(self, answer: Answer | None) -> None:
-        if answer or self.pointer in self.answers_by_pointer or self.has_new_answer:
-            self.answer, self.has_new_answer = answer, True
 
     @property
     def is_stated(self) -> bool:
@@ -89,11 +50,11 @@ class Node(Place):
 
     @property
     def is_block(self) -> bool:
-        return self.pattern in _load_blocks()
+        return self.pattern in self.BLOCKS
 
     @property
     def block(self) -> "Block":
-        return _load_blocks()[self.pattern]
+        return self.BLOCKS[self.pattern]
 
     @property
     def own_children(self) -> list["Node"]:
@@ -106,7 +67,7 @@ class Node(Place):
 
     def walk_blocks(self) -> Iterator["Node"]:
         """Yield the blocks inside it, without building the nodes of their values."""
-        for child in self if self.pattern in _list_outer_patterns() else ():
+        for child in self if self.pattern in self.OUTER_PATTERNS else ():
             if child.is_block:
                 yield child
             yield from child.walk_blocks()
@@ -172,3 +133,96 @@ class Node(Place):
         # A form has a row for every custom field that is defined.
         nodes = [self["value"]] if self.pattern == "overview.custom_fields.*" else self.walk_block()
         return all(node.stored in (None, ()) and not node.answer for node in nodes if node.is_value)
+
+
+@dataclass(frozen=True)
+class Block:
+    """What a block does unless its own class in `blocks` says otherwise."""
+
+    title: str
+    template: str
+    """Its layout in templates/console/document/blocks/. Values that the layout doesn't place are listed below it."""
+    heading_level: int = 3
+    """0 if the layout has its own heading, or needs none."""
+    asked_for: str = "all"
+    """Whether it shows blanks while it is empty: see `Drawing.is_asked_for`."""
+    prompt: str = ""
+    """For a list whose items are blocks: what to type to add one. Its layout is the form for that."""
+    is_row: bool = False
+    """Whether its heading is the label of a row, with the sentences beside it."""
+    is_essential: bool = False
+    """No answer can stand in its place."""
+    folds_in_long_list: bool = False
+    takes_paragraph: bool = True
+    takes_files: bool = False
+    has_test_results: bool = False
+    is_stacked: bool = False
+    """Whether each row of its table takes several lines."""
+    pages: Mapping[str, str] = field(default_factory=dict)
+    """The console's pages to which its fields link."""
+    web_link: str = ""
+    """The field whose value is a web page."""
+    has_defined_rows: bool = False
+    """Whether its rows are the custom fields that administrators have defined."""
+
+    line_template = ""
+    """The part of the layout that stays visible while the rest is folded."""
+    buttons_template = ""
+    """Further buttons under *Add*."""
+    question_template = ""
+    """What its author is asked below its values."""
+
+    def name_item(self, node: Node) -> str:
+        return node.stored.item_key or f"No. {node.numbers[-1]}"
+
+    def write_title(self, node: Node) -> str:
+        if node.index is None:
+            return self.title
+        return f"{self.title} {self.name_item(node)}"
+
+    def summarize(self, node: Node) -> str:
+        """Return what stands beside its title while it is folded."""
+        return getattr(node.stored, "summary", None) or ""
+
+    def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
+        """Return the blocks to draw anew after a change in this one."""
+        return [node]
+
+    def find_follower(self, node: Node) -> Node | None:
+        """Return the block whose repairs are offered while this one is open."""
+        return None
+
+    def ask(self, row: Node, name: str, question: str, names: Names) -> str:
+        """Return the question in a blank cell of its table."""
+        return question
+
+    def asks_for_column(self, name: str, names: Names) -> bool:
+        """Whether authors see a column that its table usually leaves out."""
+        return False
+
+    def describe_fallbacks(self, node: Node) -> str:
+        """Say what the SDKs do where it states no value."""
+        return ""
+
+    def guess_header(self, rows: Sequence[Sequence[str]]) -> tuple[str, ...]:
+        """Return the headings of pasted rows whose columns are not those of its table."""
+        return ()
+
+    def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        """Spread a typed value that says more than its field. Return remarks on what was left out.
+
+        `node.stored` is still the block as it was before.
+        """
+        return []
+
+    def explain(self, cell: Node, problem: Problem) -> Problem:
+        """Give better advice on a text that can't be read."""
+        return problem
+
+    def name_change(self, part: Node, names: Names) -> str:
+        """Name a place inside it for the list of changes."""
+        return f"{part.block_path}, {part.label_in_block}"
+
+    def list_risky_parts(self, node: Node) -> list[Node]:
+        """Return what the list of changes names separately when the whole block is new."""
+        return []

@@ -4,6 +4,7 @@ import zlib
 from dataclasses import dataclass
 from typing import Any
 
+from console.document.blocks.listing import DocumentNode
 from console.document.nodes import Node
 from console.document.pickers import Names
 from console.document.wording import format_value
@@ -25,7 +26,7 @@ class BlockOffer:
 
     def build_preview(self) -> Node:
         content = addresses.parse_at(self.block.address, self.offer.content)
-        preview = Node(self.block.spec, content, self.block.parent, self.block.index)
+        preview = DocumentNode(self.block.spec, content, self.block.parent, self.block.index)
         # The draft's identities are those of its own rows, which may be fewer.
         preview.identities = Identities()
         return preview

@@ -10,7 +10,7 @@ from django.views.decorators.http import require_POST
 
 from console.authoring import descriptions, exports, presence
 from console.current_user import get_user
-from console.document.editing.block_form import BlockForm
+from console.document.block_form import BlockForm
 from console.document.links import build_section_url
 from console.document.reading.assembling import draw_document
 from console.document.version_sheet import VersionSheet

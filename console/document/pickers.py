@@ -3,11 +3,11 @@
 from collections.abc import Iterable
 from functools import cached_property
 from itertools import chain
-from typing import Any
+from typing import Any, TypeVar
 
 from django.db.models import Q, Value
 
-from console.document.nodes import Node
+from console.document.answered_places import AnsweredPlace
 from console.fields import lists
 from console.fields.text import format_for_control
 from registry.design.custom_values import Definition
@@ -18,6 +18,7 @@ from registry.models import Broker, CustomField, Environment, System, Team
 from registry.services.validation import is_storable
 from registry.support.names import derive_slug
 
+P = TypeVar("P", bound=AnsweredPlace)
 MAX_OPTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
 MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
@@ -53,12 +54,12 @@ class Names:
         systems, teams, _ = self._systems_and_teams
         return systems if kind == "systems" else teams
 
-    def list_names(self, node: Node) -> list[str]:
+    def list_names(self, node: AnsweredPlace) -> list[str]:
         slugs = list_slugs(node)
         names = self.get_by_slug(node.spec.suggestions) if slugs else {}
         return [names.get(slug, slug) for slug in slugs]
 
-    def write(self, node: Node) -> str:
+    def write(self, node: AnsweredPlace) -> str:
         """Return a stored value as the text of its control."""
         if node.answer:
             return node.answer.text
@@ -68,7 +69,7 @@ class Names:
             return "".join(self.list_names(node))
         return format_for_control(node.spec, node.stored)
 
-    def list_options(self, kind: str, node: Node) -> Iterable[str]:
+    def list_options(self, kind: str, node: AnsweredPlace) -> Iterable[str]:
         if kind == "topics":
             names = [topic.name for topic in self.record.topics] + [topic.dead_letter for topic in self.record.topics]
             return dict.fromkeys(filter(None, names))
@@ -82,15 +83,15 @@ class Names:
             return self._environments.values()
         return list(MODELS[kind].objects.order_by("name").values_list("name", flat=True)[:MAX_OPTIONS])
 
-    def list_missing_custom_rows(self, items: Node) -> list[Node]:
+    def list_missing_custom_rows(self, items: P) -> list[P]:
         """Return an empty row for each custom field that is defined, and that the record doesn't have."""
-        rows: list[Node] = []
+        rows: list[P] = []
         for slug in sorted(self.custom_fields.keys() - {row.stored.name for row in items}):
             identity = f"{MARK}field-{slug.replace('.', '_')}"
             rows.append(items.build_row(CustomValue(name=slug), len(items.children) + len(rows), identity))
         return rows
 
-    def find_custom_field(self, node: Node) -> Definition | None:
+    def find_custom_field(self, node: AnsweredPlace) -> Definition | None:
         """Return the definition, if the node is the value of a custom field."""
         if node.parent is None or node.pattern != "overview.custom_fields.*.value":
             return None
@@ -98,7 +99,7 @@ class Names:
         return self.custom_fields.get(slug) or Definition(slug, slug or "Unnamed", "text")
 
 
-def list_slugs(node: Node) -> list[str]:
+def list_slugs(node: AnsweredPlace) -> list[str]:
     if node.spec.is_list:
         return list(node.stored)
     return [node.stored] if node.stored else []

@@ -7,8 +7,9 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from console.changes.alignment import Budget
-from console.document.comparing.compared_nodes import ComparedNode, has_changes, iter_changes
-from console.document.editing.block_form import BlockForm
+from console.document.block_form import BlockForm
+from console.document.blocks.listing import build_tree
+from console.document.compared_nodes import ComparedNode, has_changes, iter_changes
 from console.document.nodes import Node
 from console.document.note_places import PlacedNotes, place_notes
 from console.document.offers import BlockOffer
@@ -61,7 +62,7 @@ class Sheet:
     @cached_property
     def root(self) -> Node:
         if self.before is None:
-            return Node.from_record(self.record, self.identities)
+            return build_tree(self.record, self.identities)
         return ComparedNode.from_records(self.before, self.record, self.identities)
 
     @cached_property

@@ -9,9 +9,9 @@ from django.db.models import Prefetch
 from django.utils.html import escape
 from django.utils.safestring import SafeString
 
+from console.document.compared_nodes import ComparedNode
 from console.document.comparing import marking
 from console.document.comparing.change_list import name_place
-from console.document.comparing.compared_nodes import ComparedNode
 from console.document.sheet import Sheet
 from console.document.wording import format_value
 from console.templatetags.editing import as_text

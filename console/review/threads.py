@@ -13,9 +13,9 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
 from console.document import page
-from console.document.editing import typed_values
+from console.document.blocks.listing import build_tree
 from console.document.editing.pasting import to_control_text
-from console.document.nodes import Node
+from console.document.inputs import typed_values
 from console.document.reading import margins
 from console.document.version_sheet import VersionSheet
 from console.document.wording import format_value
@@ -142,7 +142,7 @@ def _read_suggestion(sheet: VersionSheet, comment: FormData) -> Any:
     path, typed = comment["path"], (comment["value"] or "").strip()
     if typed == (comment["current"] or "").strip() and not comment["propose"]:
         return threads.MISSING
-    node = Node.from_record(sheet.record).find_nearest(path)
+    node = build_tree(sheet.record).find_nearest(path)
     if not node.is_value or node.pointer != path:
         raise Conflict("A suggestion has to be about one value.", "Choose it under About, or only comment.")
     if node.spec.kind in ("choice", "yesno"):

@@ -7,10 +7,10 @@ from django.utils.html import escape
 from django.utils.safestring import SafeString
 
 from console.document import note_places, safety, wording
+from console.document.blocks.listing import build_tree
 from console.document.comparing.change_list import name_place
-from console.document.editing import field_descriptions
 from console.document.nodes import Node
-from console.document.reading import contents, diagrams, operation_headers, rendering, tables
+from console.document.reading import contents, diagrams, field_descriptions, operation_headers, rendering, tables
 from console.document.reading.canvas import Canvas
 from console.document.sheet import Sheet
 from registry.design.custom_values import Definition
@@ -152,7 +152,7 @@ def has_unsent_envelope(event: Event) -> bool:
 
 @register.filter(name="place_in")
 def find_place(pointer: str, revision: Revision) -> str:
-    return Node.from_record(revision.record, revision.identities).find_nearest(pointer).id
+    return build_tree(revision.record, revision.identities).find_nearest(pointer).id
 
 
 @register.filter(name="pair_label")

@@ -3,9 +3,9 @@
 import re
 from dataclasses import replace
 
-from console.document.blocks.base import Block, ListBlock, NewLine
-from console.document.editing import typed_values
-from console.document.nodes import Node
+from console.document.blocks.lists import ListBlock, NewLine
+from console.document.inputs import typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names
 from console.document.wording import format_value
 from registry.design.quantities.plurals import format_count

@@ -1,8 +1,8 @@
 """Events, which are typed by name or pasted as a CloudEvent."""
 
-from console.document.blocks.base import Block, ListBlock, NewLine
-from console.document.editing import typed_values
-from console.document.nodes import Node
+from console.document.blocks.lists import ListBlock, NewLine
+from console.document.inputs import typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names
 from registry.design.record import DesignRecord
 from registry.design.record.answers import Answer

@@ -1,8 +1,8 @@
 """Every block, by the pattern of its place."""
 
-from console.document.blocks.base import Block, ListBlock
 from console.document.blocks.contracts import ContractBlock, ContractList, ErrorsBlock
 from console.document.blocks.events import EventBlock, EventList
+from console.document.blocks.lists import ListBlock
 from console.document.blocks.metrics import MetricsBlock
 from console.document.blocks.notes import NoteBlock, NoteList
 from console.document.blocks.operations import DefinitionBlock, OperationBlock, OperationList
@@ -16,6 +16,9 @@ from console.document.blocks.policies import (
     RetryBlock,
     TimeoutsBlock,
 )
+from console.document.nodes import Block, Node
+from registry.design.record import DesignRecord
+from registry.design.writing.identities import Identities
 
 BLOCKS = {
     "overview": Block("Overview", "overview", 0, is_essential=True, web_link="url"),
@@ -72,3 +75,20 @@ BLOCKS = {
     "attachments": Block("Attachments", "table", asked_for="never", takes_files=True),
     "answers": Block("Answers in place of values", "table", asked_for="never", takes_paragraph=False),
 }
+
+
+def _list_outer_patterns() -> set[str]:
+    patterns: set[str] = set()
+    for pattern in BLOCKS:
+        steps = pattern.split(".")
+        patterns.update(".".join(steps[:length]) for length in range(len(steps)))
+    return patterns
+
+
+class DocumentNode(Node):
+    BLOCKS = BLOCKS
+    OUTER_PATTERNS = _list_outer_patterns()
+
+
+def build_tree(record: DesignRecord, identities: Identities | None = None) -> Node:
+    return DocumentNode.from_record(record, identities)

@@ -5,9 +5,8 @@ from collections.abc import Sequence
 from decimal import Decimal
 from fractions import Fraction
 
-from console.document.blocks.base import Block
-from console.document.editing import typed_values
-from console.document.nodes import Node
+from console.document.inputs import typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names
 from registry.design.quantities.times import get_unit_seconds
 from registry.design.record import DesignRecord

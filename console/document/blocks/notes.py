@@ -1,7 +1,7 @@
 """Notes, and paragraphs on other blocks."""
 
-from console.document.blocks.base import Block, ListBlock, NewLine
-from console.document.nodes import Node
+from console.document.blocks.lists import ListBlock, NewLine
+from console.document.nodes import Block, Node
 from registry.design.writing import new_items
 from registry.formats.pasted import PastedItem
 from registry.formats.pasted.note_tables import convert_cells

@@ -4,9 +4,9 @@ import re
 from typing import Any, get_args
 from urllib.parse import parse_qsl, urlsplit
 
-from console.document.blocks.base import Block, ListBlock, NewLine
-from console.document.editing import adding, typed_values
-from console.document.nodes import Node
+from console.document.blocks.lists import ListBlock, NewLine
+from console.document.inputs import typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import MAX_LIST_LENGTH
@@ -105,7 +105,10 @@ def _read_request_line(operation: Node) -> list[str]:
         pasted = _read_operation(contract, text)
         addresses.parse_at(operation.address, pasted.fields)
     except (UnreadableText, InvalidRecord) as error:
-        path.stored, path.problem = operation.stored.path, Problem("", "can't be read", adding.describe_error(error))
+        path.stored, path.problem = (
+            operation.stored.path,
+            Problem("", "can't be read", typed_values.describe_error(error)),
+        )
         return []
     replaced: dict[str, Any] = {}
     if curl.is_curl(text):

@@ -1,8 +1,7 @@
 """The parties and the custom fields."""
 
-from console.document.blocks.base import Block
-from console.document.editing import typed_values
-from console.document.nodes import Node
+from console.document.inputs import typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names
 from registry.design.record import DesignRecord
 from registry.models import System

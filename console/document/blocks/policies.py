@@ -5,9 +5,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from console.document import safety
-from console.document.blocks.base import Block, ListBlock, NewLine
-from console.document.editing import statuses, typed_values
-from console.document.nodes import Node
+from console.document.blocks.lists import ListBlock, NewLine
+from console.document.inputs import statuses, typed_values
+from console.document.nodes import Block, Node
 from console.document.pickers import Names, find_slugs
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS

@@ -8,8 +8,8 @@ from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 from django.utils.text import Truncator
 
+from console.document.compared_nodes import iter_changes
 from console.document.comparing import marking
-from console.document.comparing.compared_nodes import iter_changes
 from console.document.nodes import Node
 from console.document.sheet import Sheet
 from registry.design.diff.wording import list_links

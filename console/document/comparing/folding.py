@@ -6,7 +6,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.document.chapters import Chapter
-from console.document.comparing.compared_nodes import has_changes
+from console.document.compared_nodes import has_changes
 from console.document.nodes import Node
 from console.document.note_places import find_chapter
 from console.document.sheet import Sheet

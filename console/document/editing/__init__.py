@@ -1,1 +1,1 @@
-"""The controls, and the changes of the draft that follow from what an author types and presses."""
+"""The changes of the draft that follow from what an author types and presses."""

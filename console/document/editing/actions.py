@@ -2,11 +2,14 @@
 
 from collections.abc import Callable
 
-from console.document.editing import adding, block_actions, history_actions, pasting, texts, typed_values
-from console.document.editing.edits import TypedText
+from console.document import table_layouts
+from console.document.block_form import insert_row
+from console.document.blocks.listing import build_tree
+from console.document.editing import adding, block_actions, history_actions, pasting, texts
 from console.document.editing.workspace import Workspace
+from console.document.inputs import typed_values
+from console.document.inputs.edits import TypedText
 from console.document.nodes import Node
-from console.document.reading import table_layouts
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
 from registry.design.record.answers import WORDS
@@ -134,8 +137,8 @@ def add_to_catalog(work: Workspace) -> None:
 
 
 def _create_entry(work: Workspace, typed: TypedText) -> None:
-    root = Node.from_record(work.draft.record, work.draft.identities)
-    node = root.find_by_id(typed.place) or texts.insert_row(root, typed, work.names)
+    root = build_tree(work.draft.record, work.draft.identities)
+    node = root.find_by_id(typed.place) or insert_row(root, typed, work.names)
     if node is None or not node.is_value:
         return
     typed_values.read_text(node, typed.text, work.names)

@@ -1,10 +1,9 @@
 """Adds a block to a list, from the one line that was typed or pasted for it."""
 
-from console.document.blocks.base import ListBlock, NewLine
+from console.document.blocks.lists import ListBlock, NewLine
 from console.document.nodes import Node
-from registry.design.record import DesignRecord, addresses, labels
+from registry.design.record import DesignRecord, addresses
 from registry.design.record.contracts import Contract
-from registry.design.record.findings import InvalidRecord
 from registry.formats.pasted import UnreadableText, curl
 
 
@@ -36,11 +35,3 @@ def add_items(record: DesignRecord, items: Node, text: str, slug: str) -> tuple[
             record = addresses.replace(record, method.address, "basic")
             remarks.append("The command uses Basic authentication, so the contract says that now.")
     return record, list(dict.fromkeys(remarks))
-
-
-def describe_error(error: UnreadableText | InvalidRecord) -> str:
-    if isinstance(error, UnreadableText):
-        return str(error)
-    problem = error.problems[0]
-    name = next((step for step in reversed(problem.location) if isinstance(step, str)), "text")
-    return f"{labels.format_field(name)} {problem.message}. {problem.fix}"

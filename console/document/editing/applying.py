@@ -1,9 +1,10 @@
 """Applies one edit, from the script or from a plain form."""
 
 from console.document import page
-from console.document.editing import actions, adding, texts
-from console.document.editing.edits import Edit, Outcome
+from console.document.editing import actions, texts
 from console.document.editing.workspace import Workspace
+from console.document.inputs import typed_values
+from console.document.inputs.edits import Edit, Outcome
 from console.document.version_sheet import VersionSheet
 from console.integration import discussion
 from registry.design import secret_text
@@ -35,7 +36,7 @@ def apply_edit(sheet: VersionSheet, edit: Edit) -> tuple[VersionSheet, Outcome]:
     try:
         revision = editing.apply(sheet.integration, change, entry, by=sheet.user)
     except (UnreadableText, InvalidRecord) as error:
-        return sheet, _refuse(edit, adding.describe_error(error))
+        return sheet, _refuse(edit, typed_values.describe_error(error))
     except DomainError as error:
         return sheet, _refuse(edit, discussion.describe_error(error, "record").strip())
     return page.continue_with(sheet, revision), outcome or _repeat_outcome(entry, edit)

@@ -1,8 +1,8 @@
 """What can be said about a whole block: a paragraph beside it, the usual values, or an answer in place of it."""
 
 from console.document import offers, safety
-from console.document.editing import typed_values
 from console.document.editing.workspace import Workspace
+from console.document.inputs import typed_values
 from console.document.note_places import find_chapter
 from registry.design.record import addresses
 from registry.formats.pasted.note_tables import convert_cells

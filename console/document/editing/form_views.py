@@ -8,9 +8,9 @@ from pydantic import ValidationError
 
 from console.authoring import drafts
 from console.document import old_addresses, page
+from console.document.block_form import BlockForm, read_posted_form
 from console.document.editing.applying import apply_edit
-from console.document.editing.block_form import BlockForm, read_posted_form
-from console.document.editing.edits import Edit, Outcome
+from console.document.inputs.edits import Edit, Outcome
 from console.document.version_sheet import VersionSheet
 from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.requests import PageRequest, View

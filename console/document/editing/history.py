@@ -10,6 +10,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
+from console.document.blocks.listing import build_tree
 from console.document.editing.edit_names import list_changed_nodes, name_changes
 from console.document.nodes import Node
 from console.document.reading.assembling import draw_document
@@ -89,7 +90,7 @@ def _read_number(request: PageRequest, name: str, revision: Revision, default: i
 
 
 def _build_root(draft: Draft) -> Node:
-    return Node.from_record(draft.record, draft.identities)
+    return build_tree(draft.record, draft.identities)
 
 
 def _group(edits: list[DraftEdit], root: Node) -> list[Sitting]:

@@ -8,9 +8,9 @@ from pydantic import BaseModel, Field
 
 from console.authoring import presence
 from console.document import page
+from console.document.block_form import BlockForm
 from console.document.blocks.listing import BLOCKS
-from console.document.editing.block_form import BlockForm
-from console.document.editing.edits import PlaceId
+from console.document.inputs.edits import PlaceId
 from console.document.nodes import Node
 from console.document.reading import contents, diagrams, rendering
 from console.document.version_sheet import VersionSheet

@@ -8,8 +8,8 @@ from pydantic import BaseModel, Field, ValidationError
 from console.authoring import drafts
 from console.document import page
 from console.document.editing.applying import apply_edit
-from console.document.editing.edits import Edit
 from console.document.editing.redrawing import PageState, redraw
+from console.document.inputs.edits import Edit
 from console.requests import PageRequest
 from registry.access import permissions
 

@@ -2,14 +2,13 @@
 
 from collections.abc import Iterable
 
-from console.document.editing import typed_values
-from console.document.editing.edits import Reason, TypedText, UnsavedText
+from console.document import table_layouts
+from console.document.block_form import insert_row
 from console.document.editing.workspace import Workspace
-from console.document.nodes import NEW_ROW, Node
-from console.document.pickers import Names
-from console.document.reading import table_layouts
+from console.document.inputs import typed_values
+from console.document.inputs.edits import Reason, TypedText, UnsavedText
+from console.document.nodes import Node
 from registry.access import permissions
-from registry.design.writing.identities import IDENTITY
 from registry.models import DraftEdit
 from registry.services.authoring import draft_history
 
@@ -43,25 +42,6 @@ def _may_add_row(work: Workspace, typed: TypedText) -> bool:
     if deletion is None:
         return typed.is_new_row
     return work.is_from_this_window(deletion) and deletion.kind == DraftEdit.Kind.EDIT
-
-
-def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:
-    """Give a table the row that a text was typed into, and return the text's cell."""
-    row_place = typed.place.rpartition(".")[0]
-    list_place, _, identity = row_place.rpartition(".")
-    items = root.find_by_id(list_place)
-    if items is None or not table_layouts.is_table(items) or root.find_by_id(row_place):
-        return None
-    if identity == NEW_ROW or not IDENTITY.fullmatch(identity):
-        return None
-    rows = list(items)
-    if items.find_block().block.has_defined_rows:
-        rows += [row for row in names.list_missing_custom_rows(items) if row.identity == identity]
-    else:
-        index = next((index + 1 for index, row in enumerate(rows) if row.id == typed.row_above), len(rows))
-        rows.insert(index, items.build_row(identity=identity))
-    items.set_rows(rows)
-    return root.find_by_id(typed.place)
 
 
 def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:

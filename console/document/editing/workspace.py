@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from console.document.editing.edits import Edit, Outcome
+from console.document.blocks.listing import build_tree
+from console.document.inputs.edits import Edit, Outcome
 from console.document.nodes import Node
 from console.document.pickers import Names
 from registry.design.record import DesignRecord
@@ -27,7 +28,7 @@ class Workspace:
 
     def replace_draft(self, draft: Draft) -> None:
         self.draft = draft
-        self.root = Node.from_record(draft.record, draft.identities)
+        self.root = build_tree(draft.record, draft.identities)
 
     def replace_record(self, record: DesignRecord, *, has_only_grown: bool = False) -> None:
         identities = self.draft.identities.follow(self.draft.record, record, has_only_grown=has_only_grown)
@@ -46,7 +47,7 @@ class Workspace:
     def _write_answers(self, nodes: list[Node], record: DesignRecord, lists: dict[str, list[str]]) -> None:
         """The same edit may have named the row, so an answer gets the pointer that its place has now."""
         items = self.root["answers"]
-        new_root = Node.from_record(record, self.draft.identities.replace(lists))
+        new_root = build_tree(record, self.draft.identities.replace(lists))
         old_pointers = {node.pointer for node in nodes}
         rows = [row for row in items if row.stored.about not in old_pointers]
         for node in nodes:

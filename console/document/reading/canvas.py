@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 
 from django.utils.safestring import SafeString
 
-from console.document.editing import controls
+from console.document import table_layouts
 from console.document.nodes import Node
-from console.document.reading import table_layouts, tables, values
+from console.document.reading import controls, tables, values
 from console.document.reading.drawing import Drawing
 
 

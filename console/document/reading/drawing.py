@@ -4,8 +4,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from console.document.comparing.compared_nodes import has_changes
-from console.document.editing.block_form import BlockForm
+from console.document.block_form import BlockForm
+from console.document.compared_nodes import has_changes
 from console.document.nodes import Node
 from console.document.sheet import Sheet
 from registry.design.record.contracts import CALL_PROTOCOLS

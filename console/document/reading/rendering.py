@@ -7,9 +7,9 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.document.blocks.base import ListBlock
+from console.document.blocks.lists import ListBlock
+from console.document.compared_nodes import has_changes
 from console.document.comparing import folding
-from console.document.comparing.compared_nodes import has_changes
 from console.document.nodes import Node
 from console.document.note_places import find_explained_block
 from console.document.reading.canvas import Canvas

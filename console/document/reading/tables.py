@@ -6,8 +6,8 @@ from django.template.loader import render_to_string
 from django.utils.html import escape, format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from console.document import table_layouts
 from console.document.nodes import NEW_ROW, Node
-from console.document.reading import table_layouts
 from console.document.reading.drawing import Drawing
 from console.icons import render_icon
 from registry.design.fields.specs import Spec

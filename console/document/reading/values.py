@@ -9,9 +9,9 @@ from django.utils.html import conditional_escape, escape, format_html
 from django.utils.safestring import SafeString
 
 from console.document.comparing import marking
-from console.document.editing.field_descriptions import describe_custom_field
 from console.document.nodes import NEW_ROW, Node
 from console.document.reading.drawing import Drawing
+from console.document.reading.field_descriptions import describe_custom_field
 from console.document.sheet import Sheet
 from console.document.wording import format_value, format_waits
 from console.templatetags.notes import note_html

@@ -6,7 +6,7 @@ from typing import Any
 from bs4 import BeautifulSoup
 
 from console.authoring.presence import describe_state
-from console.document.nodes import Node
+from console.document.blocks.listing import build_tree
 from console.document.pickers import Names
 from registry.models import Integration, Organisation
 from tests.console.browsing import browse, read_fragment_form
@@ -30,7 +30,7 @@ def read_text(element):
 
 def load_root(slug=SLUG):
     revision = load_revision(slug)
-    return Node.from_record(revision.record, revision.identities)
+    return build_tree(revision.record, revision.identities)
 
 
 class Window:
@@ -46,7 +46,7 @@ class Window:
         assert integration.current
         self.version = describe_state(integration)
         self.seen_edits = integration.current.edit_count
-        self.root = Node.from_record(integration.current.record, integration.current.identities)
+        self.root = build_tree(integration.current.record, integration.current.identities)
 
     def post(self, edits, **page):
         edits = [

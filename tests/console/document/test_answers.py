@@ -7,8 +7,8 @@ import pytest
 from integration_registry import settings as sdk
 
 from console.document.blocks import policies
-from console.document.editing import answers
-from console.document.nodes import Node
+from console.document.blocks.listing import build_tree
+from console.document.inputs import answers
 from console.document.reading.assembling import draw_document
 from console.document.reading.rendering import render_block
 from console.document.sheet import Sheet
@@ -40,7 +40,7 @@ def test_an_empty_field_shows_its_answer_and_nothing_else(db):
         if case.address.startswith("answers"):
             continue
         record = addresses.replace(FULL, case.address, addresses.parse_at(case.address, None))
-        node = Node.from_record(record).descend(case.address)
+        node = build_tree(record).descend(case.address)
         known_words.update(
             re.findall(r"\w+", " ".join(other.label for other in node.find_block().walk_block()).lower())
         )

@@ -2,7 +2,7 @@
 
 import pytest
 
-from console.document.nodes import Node
+from console.document.blocks.listing import build_tree
 from registry.models import Comment, Thread
 from registry.services.review import reviews, submitting, threads
 from tests.console import browsing
@@ -43,7 +43,7 @@ def test_each_value_takes_a_comment_that_stands_in_its_block(draft, ann, cora, p
     if page == "review":
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First.")
     client = browse(cora)
-    nodes = {node.pattern: node for node in iter_stated_values(Node.from_record(draft.record))}.values()
+    nodes = {node.pattern: node for node in iter_stated_values(build_tree(draft.record))}.values()
     anchors = {node: send_comment(client, node.pointer, page, text="Why?").json()["anchor"] for node in nodes}
     assert TIMEOUT in Thread.objects.values_list("path", flat=True)
     assert set(Comment.objects.values_list("thread__path", "proposes")) == {(node.pointer, False) for node in nodes}
@@ -127,7 +127,7 @@ def test_a_suggestion_is_typed_in_the_documents_words_and_applied_with_one_click
     assert (
         client.post(apply_form["action"], {"page": "design", "take": "1"})["Location"] == f"{DESIGN}#{answer['anchor']}"
     )
-    assert Node.from_record(load_revision().record).find_nearest(pointer).stored == stored
+    assert build_tree(load_revision().record).find_nearest(pointer).stored == stored
     assert Thread.objects.get().is_resolved
 
 

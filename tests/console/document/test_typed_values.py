@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from console.document.editing import typed_values
-from console.document.nodes import Node
+from console.document.blocks.listing import build_tree
+from console.document.inputs import typed_values
 from console.document.sheet import Sheet
 from registry.design.fields.specs import Spec, get_spec, get_specs
 from registry.design.record import SECTIONS, DesignRecord, documents
@@ -22,7 +22,7 @@ OPERATION = f"{CONTRACT}.operations[create-payment]"
 
 def type_into(address, typed):
     record = documents.parse(landscape.build_document(topics=[{"name": "a"}], monitoring={"metrics": [{"name": "a"}]}))
-    node = Node.from_record(record).descend(address)
+    node = build_tree(record).descend(address)
     typed_values.read_text(node, typed, Sheet(record).names)
     return node
 
@@ -127,7 +127,7 @@ def test_an_unreadable_retry_setting_gets_a_fix(name, typed, message, fix):
 )
 def test_an_unreadable_value_is_shown_again_with_a_fix(draft, ann, name, typed, note):
     address = f"contracts.0.{name}"
-    pointer = Node.from_record(draft.record).descend(address).find_block().pointer
+    pointer = build_tree(draft.record).descend(address).find_block().pointer
     block = PlainForm(ann, pointer).save({address: typed})
     assert (block.status, block.fields[address]) == (400, typed)
     assert note in read_text(block.html.find(id=f"problem-{address}"))

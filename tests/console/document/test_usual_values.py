@@ -6,7 +6,7 @@ import re
 import pytest
 
 from console.document import offers
-from console.document.nodes import Node
+from console.document.blocks.listing import build_tree
 from registry.design.record import addresses, documents
 from registry.design.skeletons import TEMPLATES
 from registry.design.skeletons.usual import build_offer
@@ -43,7 +43,7 @@ def client(catalog, ann):
 
 def list_offered_tables(record):
     contents = []
-    for block in Node.from_record(record).walk_blocks():
+    for block in build_tree(record).walk_blocks():
         if block.spec.kind == "items" and (offer := build_offer(block, "a")):
             contents.append(offer.content)
     return str(contents).lower()
@@ -139,7 +139,7 @@ def test_listed_errors_get_only_their_missing_actions():
     rows = [{"status": status} for status in ("400", "418", "429", "503")] + [{"status": "404", "action": "escalate"}]
     retry = {"max_retries": 1, "retry_on_statuses": [503]}
     record = documents.parse({"contracts": [{"protocol": "rest", "errors": rows, "policy": {"retry": retry}}]})
-    errors = Node.from_record(record).descend("contracts.0.errors")
+    errors = build_tree(record).descend("contracts.0.errors")
     offer = build_offer(errors, "a")
     assert offer
     offers.insert(errors, offer.content)

@@ -14,7 +14,7 @@ import pytest
 from django.utils.html import strip_tags
 from integration_registry.records import plans
 
-from console.document.editing.field_descriptions import render_descriptions
+from console.document.reading.field_descriptions import render_descriptions
 from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents

@@ -7,15 +7,15 @@ from dataclasses import dataclass, field
 
 from pydantic import ValidationError
 
-from console.document.editing import texts
-from console.document.editing.edits import Edit, Outcome, TypedText, UnsavedText
+from console.document import table_layouts
+from console.document.blocks.listing import build_tree
+from console.document.inputs.edits import Edit, Outcome, TypedText, UnsavedText
 from console.document.nodes import NEW_ROW, Node
 from console.document.pickers import Names
-from console.document.reading import table_layouts
 from console.forms import sealing
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import Problem
-from registry.design.writing.identities import MARK
+from registry.design.writing.identities import IDENTITY, MARK
 from registry.models import Revision
 
 
@@ -33,7 +33,7 @@ class BlockForm:
     @classmethod
     def open(cls, revision: Revision, place: str, names: Names) -> "BlockForm | None":
         """Open the block of a place, with the focus there. A list of blocks has no form."""
-        target = Node.from_record(revision.record, revision.identities).find_nearest_by_id(place)
+        target = build_tree(revision.record, revision.identities).find_nearest_by_id(place)
         node = target.find_block()
         if node.block.prompt:
             return None
@@ -48,7 +48,7 @@ class BlockForm:
         for unsaved in outcome.unsaved:
             if unsaved.reason == "gone":
                 continue
-            node = root.find_by_id(unsaved.place) or texts.insert_row(root, unsaved, self.names)
+            node = root.find_by_id(unsaved.place) or insert_row(root, unsaved, self.names)
             if node and node.find_block() is self.node:
                 node.typed, node.problem = unsaved.text, Problem("", unsaved.message)
                 self.unsaved[node] = unsaved
@@ -80,6 +80,25 @@ class BlockForm:
                 yield node
             elif table_layouts.is_table(node):
                 yield from node.build_row(identity=NEW_ROW)
+
+
+def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:
+    """Give a table the row that a text was typed into, and return the text's cell."""
+    row_place = typed.place.rpartition(".")[0]
+    list_place, _, identity = row_place.rpartition(".")
+    items = root.find_by_id(list_place)
+    if items is None or not table_layouts.is_table(items) or root.find_by_id(row_place):
+        return None
+    if identity == NEW_ROW or not IDENTITY.fullmatch(identity):
+        return None
+    rows = list(items)
+    if items.find_block().block.has_defined_rows:
+        rows += [row for row in names.list_missing_custom_rows(items) if row.identity == identity]
+    else:
+        index = next((index + 1 for index, row in enumerate(rows) if row.id == typed.row_above), len(rows))
+        rows.insert(index, items.build_row(identity=identity))
+    items.set_rows(rows)
+    return root.find_by_id(typed.place)
 
 
 def read_posted_form(post: Mapping[str, str], revision: Revision) -> tuple[str, Edit] | None:

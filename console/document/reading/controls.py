@@ -4,10 +4,10 @@ from django.forms.utils import flatatt
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from console.document.editing.field_descriptions import describe_custom_field, describe_field
 from console.document.nodes import Node
 from console.document.reading import values
 from console.document.reading.drawing import Drawing
+from console.document.reading.field_descriptions import describe_custom_field, describe_field
 from console.fields.text import format_example
 from console.text.visible_text import describe_invisible
 

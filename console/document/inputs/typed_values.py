@@ -4,14 +4,15 @@ from dataclasses import replace
 from typing import Any
 
 from console.document import pickers
-from console.document.editing import answers, statuses
+from console.document.inputs import answers, statuses
 from console.document.nodes import Node
 from console.fields import lists, quantity_fields
 from console.fields.text import parse_control
 from registry.design import secret_text
-from registry.design.record import addresses
+from registry.design.record import addresses, labels
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import InvalidRecord, Problem
+from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.note_tables import convert_cells
 from registry.support.names import derive_slug
 
@@ -50,6 +51,14 @@ def fill(node: Node, plain: Any) -> None:
         node.set_rows([node.build_row(part) for part in content])
     else:
         node.stored = content
+
+
+def describe_error(error: UnreadableText | InvalidRecord) -> str:
+    if isinstance(error, UnreadableText):
+        return str(error)
+    problem = error.problems[0]
+    name = next((step for step in reversed(problem.location) if isinstance(step, str)), "text")
+    return f"{labels.format_field(name)} {problem.message}. {problem.fix}"
 
 
 def _to_plain(node: Node, text: str, names: pickers.Names) -> Any:

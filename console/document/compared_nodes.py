@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Any, Self
 
+from console.document.blocks.listing import DocumentNode
 from console.document.nodes import Node
 from registry.design.diff.matching import find_moved, match
 from registry.design.fields.specs import Spec, get_specs
@@ -13,7 +14,7 @@ from registry.design.writing.identities import Identities
 from registry.design.writing.places import get_item_spec
 
 
-class ComparedNode(Node):
+class ComparedNode(DocumentNode):
     """A removed item stays in its list, with its earlier content."""
 
     earlier: Any = None
@@ -77,7 +78,7 @@ class ComparedNode(Node):
 
     @property
     def earlier_self(self) -> Node:
-        return Node(self.spec, self.earlier, self.parent, self.index)
+        return DocumentNode(self.spec, self.earlier, self.parent, self.index)
 
 
 def iter_changes(node: Node) -> Iterator[Node]:

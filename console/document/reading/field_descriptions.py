@@ -7,7 +7,8 @@ from typing import Any
 from django.utils.html import json_script
 from django.utils.safestring import SafeString
 
-from console.document.editing import answers
+from console.document.blocks.listing import build_tree
+from console.document.inputs import answers
 from console.document.nodes import Node
 from console.fields.text import format_example
 from registry.design.custom_values import Definition
@@ -21,7 +22,7 @@ def render_descriptions() -> SafeString:
     """Return the descriptions of all fields by their patterns. Fields that are alike share one."""
     descriptions: list[dict[str, Any]] = []
     positions = {}
-    for node in _iter_values(Node.from_record(DesignRecord())):
+    for node in _iter_values(build_tree(DesignRecord())):
         description = describe_field(node)
         if description not in descriptions:
             descriptions.append(description)
