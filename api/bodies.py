@@ -16,6 +16,7 @@ from registry.design.definitions.files import find_codec
 from registry.design.record.characters import escape_hidden, is_plain
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
+from registry.support.shortening import shorten
 
 Shape = TypeVar("Shape", bound=BaseModel)
 Format = Literal["json", "yaml"]
@@ -57,7 +58,8 @@ def parse_body(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY
         details = error.errors(include_url=False, include_input=False, include_context=False)
         fix = f"Valid values: {', '.join(shape.model_fields)}."
         problems = [
-            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), fix) for detail in details[:100]
+            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), fix)
+            for detail in shorten(details, 100, "errors")
         ]
         raise ApiError("invalid", errors=problems) from None
 

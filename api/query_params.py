@@ -16,6 +16,7 @@ MAX_VALUE_LENGTH = 2_000
 Choices = dict[str, tuple[str, ...]]
 """The valid values of each parameter. Empty if any text is valid."""
 PAGING: Choices = {"cursor": (), "size": ()}
+MAX_UNPAGED = 100
 Row = TypeVar("Row")
 
 

@@ -32,6 +32,12 @@ def shorten(rows: Sequence[Any], limit: int, plural_noun: str) -> list[Any]:
     return shortening.shorten(rows, limit, plural_noun)
 
 
+@register.filter
+def count_of(rows: Sequence[Any], plural_noun: str) -> str:
+    """Count a list that may be shortened, such as "20+". Use it before `show_more`."""
+    return f"{len(rows)}+" if plural_noun in shortening.get_omissions().nouns else str(len(rows))
+
+
 @register.simple_tag(takes_context=True)
 def show_more(context: template.Context, *nouns: str) -> SafeString:
     """Say which of these lists were shortened. Without nouns, name all that the page hasn't named so far."""

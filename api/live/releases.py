@@ -10,11 +10,13 @@ from api.endpoints import Endpoint, build_json_response, get_integration
 from api.live import shapes
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
+from api.query_params import MAX_UNPAGED
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, Override, Release, ScheduledRelease, paginate
 from registry.services.live import board, overrides, releases
 from registry.services.live.board import EnvironmentStatus
+from registry.support.shortening import shorten
 
 FILTER_PARAMETERS = (
     query_parameter("environment", "The environment's slug. Default: all."),
@@ -77,7 +79,9 @@ class OverrideList(Endpoint):
     def get(self, request: Request, slug: str) -> shapes.Overrides:
         """List the last hundred overrides, newest first."""
         queryset = Override.objects.filter(integration=get_integration(slug)).select_related(*OVERRIDE_RELATIONS)
-        return shapes.Overrides(items=[serialize_override(override) for override in queryset[:100]])
+        return shapes.Overrides(
+            items=[serialize_override(override) for override in shorten(queryset, MAX_UNPAGED, "overrides")]
+        )
 
     @describe(shapes.Override, *PROBLEMS, status=201, request=shapes.NewOverride, operation_id="begin_override")
     def post(self, request: Request, slug: str) -> Response:

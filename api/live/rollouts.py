@@ -11,10 +11,12 @@ from api.live import shapes
 from api.live.releases import PROBLEMS, get_environment
 from api.openapi_decorators import describe
 from api.problems import ApiError
+from api.query_params import MAX_UNPAGED
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Rollout
 from registry.services.live import rollouts
+from registry.support.shortening import shorten
 
 
 class RolloutList(Endpoint):
@@ -22,7 +24,9 @@ class RolloutList(Endpoint):
     def get(self, request: Request, slug: str) -> shapes.Rollouts:
         """List the last hundred rollouts, newest first."""
         queryset = Rollout.objects.filter(integration=get_integration(slug)).with_related().without_documents()
-        return shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]])
+        return shapes.Rollouts(
+            items=[_serialize_rollout(rollout) for rollout in shorten(queryset, MAX_UNPAGED, "rollouts")]
+        )
 
     @describe(shapes.Rollout, *PROBLEMS, status=201, request=shapes.NewRollout, operation_id="start_rollout")
     def post(self, request: Request, slug: str) -> Response:

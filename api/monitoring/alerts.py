@@ -10,10 +10,12 @@ from api import bodies
 from api.auth import get_person
 from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
+from api.query_params import MAX_UNPAGED
 from api.shapes import Shape, Text, Total
 from registry.access import permissions
 from registry.models import Alert
 from registry.services.monitoring import alerts
+from registry.support.shortening import shorten
 
 MAX_ALERTS = 1_000
 NEVER = datetime(1, 1, 1, tzinfo=UTC)
@@ -135,7 +137,7 @@ class AlertList(Endpoint):
         )
         items = [
             IntegrationAlert.from_attributes(alert, environment=alert.environment.slug if alert.environment else None)
-            for alert in queryset[:100]
+            for alert in shorten(queryset, MAX_UNPAGED, "alerts")
         ]
         return IntegrationAlerts(items=items)
 

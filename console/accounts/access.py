@@ -14,6 +14,7 @@ from registry.access import permissions
 from registry.models import Person, filter_by_permission
 from registry.services.accounts import access as modes
 from registry.support.errors import DomainError
+from registry.support.shortening import shorten
 
 MAX_NAMES = 20
 
@@ -41,7 +42,7 @@ def build_context(by: Person, *, may_manage: bool) -> dict[str, object]:
     return {
         "is_strict": is_strict,
         "roles": _list_roles(by, is_strict=is_strict),
-        "without_team": _select_architects_without_team()[:MAX_NAMES] if may_manage else [],
+        "without_team": shorten(_select_architects_without_team(), MAX_NAMES, "architects") if may_manage else [],
     }
 
 

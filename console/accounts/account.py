@@ -25,6 +25,7 @@ from registry.models import Delegation, Person, Token
 from registry.services.accounts import tokens
 from registry.support import released_api
 from registry.support.errors import DomainError
+from registry.support.shortening import shorten
 
 MAX_TOKENS = 200
 
@@ -123,7 +124,7 @@ def _select_tokens(by: Person) -> QuerySet[Token]:
 def _build_context(by: Person) -> dict[str, object]:
     may_issue = permissions.may_issue_tokens(by)
     return {
-        "tokens": _select_tokens(by)[:MAX_TOKENS],
+        "tokens": shorten(_select_tokens(by), MAX_TOKENS, "tokens"),
         "personal_form": PersonalTokenForm(),
         "service_form": ServiceTokenForm() if may_issue else None,
         "tokens_pause_at": tokens.compute_pause_time(by),

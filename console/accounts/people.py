@@ -22,6 +22,7 @@ from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Review, Team, paginate
 from registry.services.accounts import people
 from registry.services.operations import delivery_problems
+from registry.support.shortening import shorten
 
 MAX_REVIEWS = 20
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
@@ -95,8 +96,9 @@ def _describe_warnings(user: Person) -> dict[str, Any]:
         "person": user,
         "led": led.order_by("has_other_lead", "team__name"),
         "last_in": user.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
-        "reviews": Review.objects.waiting_for(user).values("integration__name", "integration__slug")[:MAX_REVIEWS],
-        "most": MAX_REVIEWS,
+        "reviews": shorten(
+            Review.objects.waiting_for(user).values("integration__name", "integration__slug"), MAX_REVIEWS, "reviews"
+        ),
         "has_late_mail": delivery_problems.has_late_mail(user),
         "refused_mail": delivery_problems.find_refused_mail(user),
     }
@@ -129,7 +131,7 @@ def invite_again(request: PageRequest, key: int) -> HttpResponse:
 def _paginate_people(search: str, cursor: str) -> Page[Any]:
     memberships = Prefetch("memberships", Membership.objects.select_related("team").order_by("team__name"))
     users = _select_with_sign_in_methods().prefetch_related("groups", memberships)
-    for word in search.split()[:8]:
+    for word in search.split():
         users = users.filter(Q(*((f"{field}__icontains", word) for field in SEARCH_FIELDS), _connector=Q.OR))
     return paginate(users, order="username", cursor=cursor, size=PAGE_SIZE)
 

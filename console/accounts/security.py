@@ -30,7 +30,6 @@ from registry.support.errors import NotAllowed
 SECRET = "new_authenticator_app"  # noqa: S105 - a key of the session
 CHALLENGE = "new_passkey"
 CONFIRMED_UNTIL = "security_confirmed_until"
-MAX_SESSIONS = 100
 
 
 def build_context(request: PageRequest) -> dict[str, object]:
@@ -44,7 +43,7 @@ def build_context(request: PageRequest) -> dict[str, object]:
         "recovery_codes": RecoveryCode.objects.filter(person=by).count(),
         "sessions": [
             (sign_in, user_agents.describe(sign_in.user_agent), sign_in.session_key == request.session.session_key)
-            for sign_in in sessions.select_active(by)[:MAX_SESSIONS]
+            for sign_in in sessions.select_active(by)
         ],
     }
 

@@ -11,7 +11,7 @@ from registry.models import Integration, Person, paginate
 from registry.services.audit import event_names, integrity
 from registry.services.review import comment_versions
 
-MAX_NAMES = 200
+MAX_SUGGESTIONS = 200
 
 
 def audit_log(request: PageRequest) -> HttpResponse:
@@ -27,8 +27,8 @@ def audit_log(request: PageRequest) -> HttpResponse:
         "first_day": filters["from"],
         "last_day": filters["to"],
         "kinds": event_names.LABELS,
-        "people": Person.objects.order_by("first_name", "last_name", "username")[:MAX_NAMES],
-        "integrations": Integration.objects.order_by("name").values_list("name", flat=True)[:MAX_NAMES],
+        "people": Person.objects.order_by("first_name", "last_name", "username")[:MAX_SUGGESTIONS],
+        "integrations": Integration.objects.order_by("name").values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "is_unfolded": is_unfolded,
         "page": page,
         "events": list(comment_versions.hide_earlier_texts(page.rows, get_user(request))),

@@ -9,6 +9,7 @@ from django.http import QueryDict
 from registry.models import Event, Integration, Person
 from registry.models.audit import EventQuerySet
 from registry.services.audit import event_names
+from registry.support.shortening import shorten
 
 FILTERS = ("chain", "kind", "actor", "subject", "request", "from", "to")
 MAX_LENGTH = 300
@@ -43,7 +44,7 @@ def find_chains(text: str) -> list[str]:
     if Event.objects.filter(chain=text).exists():
         return [text]
     integrations = Integration.objects.filter(name__icontains=text).order_by("name", "id")
-    return list(integrations.values_list("slug", flat=True)[:MAX_MATCHES])
+    return shorten(integrations.values_list("slug", flat=True), MAX_MATCHES, "matches")
 
 
 def parse_day(text: str) -> date | None:
@@ -83,4 +84,4 @@ def _find_people(text: str) -> list[int]:
     people = Person.objects.annotate(full=Concat("first_name", Value(" "), "last_name"))
     exact = people.filter(Q(username__iexact=text) | Q(full__iexact=text))
     matches = exact if exact.exists() else people.filter(full__icontains=text)
-    return list(matches.values_list("pk", flat=True)[:MAX_MATCHES])
+    return shorten(matches.values_list("pk", flat=True), MAX_MATCHES, "matches")

@@ -14,6 +14,7 @@ from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
 from registry.design.diff import compare
+from registry.design.diff.consequence import format_names
 from registry.formats import importers
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import consumers, descriptions, readiness
@@ -56,7 +57,7 @@ def _build_change_context(draft: Revision, changed: list[Description]) -> dict[s
         "consumers": consumers.find_visible(draft, draft.record, assessed.verdict),
         "change_count": len(compare(draft.based_on.record, draft.record)),
         "change_note": (
-            f"Updated from the API description of {', '.join(description.name for description in changed[:10])}."
+            f"Updated from the API description of {format_names(description.name for description in changed)}."
         ),
     }
 

@@ -25,7 +25,7 @@ from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 from registry.support.errors import Invalid
 
 MAX_NAMES = 10
-MAX_CHOICES = 500
+MAX_SUGGESTIONS = 500
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,7 +132,7 @@ def _select_keys(selection: FormData, list_query: ListQuery, by: Person) -> list
         integrations = Integration.objects.listing(**list_query.to_arguments(by))
     else:
         slugs = [slug.replace("\x00", "") for slug in selection["chosen"]]
-        integrations = Integration.objects.filter(slug__in=slugs[:MAX_AT_ONCE])
+        integrations = Integration.objects.filter(slug__in=slugs)
     return list(integrations.order_by("name", "id").values_list("pk", flat=True)[: MAX_AT_ONCE + 1])
 
 
@@ -168,11 +168,11 @@ def _list_choices(action: BulkAction, rows: QuerySet[Integration]) -> dict[str, 
     """Return the choices: all tags and users to add, or the tags that can be removed, with counts."""
     if action.name == "owner":
         people = scoping.select_people().filter(is_active=True).order_by("username")
-        return {"people": people[:MAX_CHOICES]}
+        return {"people": people[:MAX_SUGGESTIONS]}
     if action.name == "untag":
         used_tags = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))
-        return {"tags": used_tags.order_by("slug")[:MAX_CHOICES]}
-    return {"tags": Tag.objects.in_use()[:MAX_CHOICES]}
+        return {"tags": used_tags.order_by("slug")}
+    return {"tags": Tag.objects.in_use()[:MAX_SUGGESTIONS]}
 
 
 def _report_outcome(request: PageRequest, action: BulkAction, outcome: BulkOutcome) -> None:

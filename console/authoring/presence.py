@@ -27,7 +27,6 @@ log = logging.getLogger("console.presence")
 
 YAML = "yaml"
 EXPIRY_SECONDS = 30
-MAX_VISITORS = 8
 _TIMEOUT_SECONDS = 0.3
 
 
@@ -82,7 +81,7 @@ def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:
             pipe.zadd(key, {member: now})
             pipe.zremrangebyscore(key, 0, now - EXPIRY_SECONDS)
             pipe.expire(key, EXPIRY_SECONDS)
-            pipe.zrevrange(key, 0, MAX_VISITORS * 4)
+            pipe.zrevrange(key, 0, -1)
             members = [json.loads(raw) for raw in pipe.execute()[-1]]
     except redis.RedisError:
         log.warning("who else is in the draft is not known: Valkey does not answer")
@@ -91,7 +90,7 @@ def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:
     for person_id, name, their_section in members:
         if person_id != person.pk:
             others.setdefault(person_id, Visitor(name, their_section))
-    return sorted(others.values(), key=lambda visitor: visitor.section != section)[:MAX_VISITORS]
+    return sorted(others.values(), key=lambda visitor: visitor.section != section)
 
 
 @functools.cache

@@ -16,6 +16,7 @@ from registry.design.record.findings import Severity
 from registry.design.rules import RULES, house
 from registry.models import Compatibility, HouseRule, Integration, SurveyFinding
 from registry.services.set_up import compatibility
+from registry.support.shortening import shorten
 
 MAX_LENGTH = 100
 MAX_INTEGRATIONS = 20
@@ -51,7 +52,7 @@ def rule(request: PageRequest, code: str) -> HttpResponse:
         "rule": guide.rule,
         "group": guide.group,
         "related": rule_guides.list_related(guide),
-        "integrations": integrations.order_by("name", "id")[:MAX_INTEGRATIONS],
+        "integrations": shorten(integrations.order_by("name", "id"), MAX_INTEGRATIONS, "integrations"),
         "count": integrations[: MAX_COUNT + 1].count(),
         "counted_up_to": MAX_COUNT,
     }

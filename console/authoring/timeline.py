@@ -14,7 +14,6 @@ from registry.models.live.releases import ReleaseQuerySet
 from registry.services.authoring import verdicts
 
 MAX_MOMENTS = 25
-MAX_COMPARABLE = 200
 DEFERRED_FIELDS = ("document", "section_hashes", "findings", "justifications", "requirement")
 """Fields of a review that the time line does not need."""
 RETURNED_STATES = (Review.State.WITHDRAWN, Review.State.CHANGES_REQUESTED)
@@ -93,7 +92,7 @@ def list_comparable_versions(integration: Integration) -> list[str]:
     newest_first = integration.revisions.order_by("-number", "-reviews__round")
     rows = newest_first.values_list("major", "minor", "reviews__state", "reviews__version")
     versions = []
-    for major, minor, state, version in rows[:MAX_COMPARABLE]:
+    for major, minor, state, version in rows:
         versions.append(f"{major}.{minor}")
         if state in RETURNED_STATES:
             versions.append(version)

@@ -12,6 +12,7 @@ from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, Integration, Page, Release, count_capped, paginate
+from registry.support.shortening import shorten
 
 MAX_COUNT = 1_000
 MAX_SIDE_BY_SIDE = 6
@@ -29,7 +30,7 @@ def environments(request: PageRequest) -> HttpResponse:
         "environments": all_environments,
         "counted_up_to": MAX_COUNT,
         "may_manage": permissions.may_manage_catalog(get_user(request)),
-        **_build_matrix(all_environments[:MAX_SIDE_BY_SIDE], cursor),
+        **_build_matrix(shorten(all_environments, MAX_SIDE_BY_SIDE, "columns of environments"), cursor),
     }
     return render(request, "console/catalog/environments.html", context)
 

@@ -21,6 +21,7 @@ from registry.models.accounts.people import select_display_name
 from registry.models.reorganisations import select_unmerged_teams
 from registry.services.reorganising import handovers, kinds, previews, requests
 from registry.support.errors import Conflict, DomainError, Invalid
+from registry.support.shortening import shorten
 
 Kind = Reorganisation.Kind
 MAX_CHOICES = 500
@@ -92,7 +93,7 @@ def _render_form(request: PageRequest, form: ReorganisationForm, refusal: Confli
         "form": form,
         "kinds": Kind.choices,
         "refusal": refusal,
-        "recent": Reorganisation.objects.all()[:MAX_RECENT],
+        "recent": shorten(Reorganisation.objects.all(), MAX_RECENT, "earlier changes"),
     }
     if form.is_valid():
         try:
@@ -113,7 +114,7 @@ def show(request: PageRequest, key: int) -> HttpResponse:
     context: dict[str, Any] = {
         "row": row,
         "may_agree": requests.may_agree(get_user(request), row),
-        "stuck_reviews": list(upkeep_tasks.describe_stuck_reviews(upkeep_tasks.select_stuck_reviews()[:MAX_RECENT])),
+        "stuck_reviews": list(upkeep_tasks.describe_stuck_reviews(upkeep_tasks.select_stuck_reviews())),
     }
     if row.state == Reorganisation.State.WAITING:
         try:

@@ -29,7 +29,7 @@ from registry.support.errors import DomainError, Invalid
 
 MAX_CELLS = 15_000
 """A form can have 20,000 fields."""
-MAX_ARCHITECTS = 500
+MAX_SUGGESTIONS = 500
 _LIKE_SECONDS = re.compile(r"(?!0$)[0-9]{1,2}(?:[.,][0-9]{1,2})?")
 
 
@@ -309,7 +309,7 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
         "gaps": Counter(gap for entry in ready for gap in entry.preview["gaps"]).most_common(),
         "roles": [role.label.lower() for role in Role if role in roles and role != Role.AUTHOR],
         "may_submit": permissions.may_edit(by),
-        "architects": architects.order_by("username")[:MAX_ARCHITECTS],
+        "architects": architects.order_by("username")[:MAX_SUGGESTIONS],
         "refusal": refusal,
     }
     return render(request, "console/change_sets/preview.html", context, status=get_status(refusal) if refusal else 200)

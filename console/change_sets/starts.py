@@ -18,7 +18,7 @@ from registry.services.change_sets import finishing, starting
 from registry.services.validation import is_storable
 from registry.support.errors import DomainError
 
-MAX_CHOICES = 500
+MAX_SUGGESTIONS = 500
 
 
 class StartForm(ActionForm):
@@ -55,11 +55,9 @@ def new(request: PageRequest) -> HttpResponse:
         "may_edit": permissions.may_edit(by),
         "selected_count": None if selection is None else selection[: starting.MAX_RECORDS + 1].count(),
         "limit": starting.MAX_RECORDS,
-        "drafts": own_drafts.order_by("-updated_at").values_list("integration__slug", "integration__name")[
-            :MAX_CHOICES
-        ],
+        "drafts": own_drafts.order_by("-updated_at").values_list("integration__slug", "integration__name"),
         "environments": Environment.objects.values_list("slug", "name"),
-        "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
+        "systems": System.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
         "rules": [(f"house/{code}", code) for code in HouseRule.objects.values_list("slug", flat=True)],
     }
     return render(request, "console/change_sets/new.html", context, status=get_status(refusal) if refusal else 200)

@@ -9,6 +9,7 @@ from django.utils import timezone
 from console.inbox.action_rows import DUE, LATE, ActionRow
 from registry.design.quantities.plurals import format_count
 from registry.models import ChangeSet, Person, Review
+from registry.support.shortening import shorten
 
 MAX_TASKS = 20
 
@@ -21,7 +22,7 @@ def build_tasks(by: Person) -> Iterator[ActionRow]:
         breaking_count=Count("entries", filter=Q(entries__review__is_breaking=True)),
         due_at=Min("entries__review__due_at"),
     )
-    for change_set in waiting.select_related("author").order_by("due_at")[:MAX_TASKS]:
+    for change_set in shorten(waiting.select_related("author").order_by("due_at"), MAX_TASKS, "tasks"):
         size = format_count(change_set.record_count, "record")
         if change_set.breaking_count:
             size += f", {change_set.breaking_count} breaking"
@@ -30,7 +31,7 @@ def build_tasks(by: Person) -> Iterator[ActionRow]:
         url = reverse("change-set", args=[change_set.pk])
         yield ActionRow(urgency, change_set.due_at, "due", "edit", change_set.title, size, text, url, "Sign")
     proposals = change_sets.filter(author=by, submitted_at=None).exclude(created_by=by)
-    for proposal in proposals.select_related("created_by")[:MAX_TASKS]:
+    for proposal in shorten(proposals.select_related("created_by"), MAX_TASKS, "tasks"):
         text = f"{proposal.created_by.name} asks you to submit this change set."
         url = reverse("change-set", args=[proposal.pk])
         yield ActionRow(DUE, proposal.created_at, "prepared", "edit", proposal.title, "", text, url, "Submit")

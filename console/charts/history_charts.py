@@ -21,6 +21,7 @@ from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.history import MEASURES, PERIODS
+from registry.support.shortening import shorten
 from registry.telemetry.current import FEW_CALLS, Doubt, Reading
 
 MAX_MARKS = 50
@@ -194,9 +195,10 @@ def _list_marks(integration: Integration, environment: Environment, since: datet
     releases = Release.objects.filter(integration=integration, environment=environment, released_at__gte=since)
     marks = [
         (release.released_at, "override" if release.override_id else "release", release.get_kind_display())
-        for release in releases.only("released_at", "kind", "override").order_by("-number")[:MAX_MARKS]
+        for release in shorten(releases.only("released_at", "kind", "override").order_by("-number"), MAX_MARKS, "marks")
     ]
     alerts = Alert.objects.filter(integration=integration, environment=environment, started_at__gte=since)
-    for started_at, name in alerts.order_by("-started_at").values_list("started_at", "name")[:MAX_MARKS]:
+    starts = alerts.order_by("-started_at").values_list("started_at", "name")
+    for started_at, name in shorten(starts, MAX_MARKS, "marks"):
         marks.append((started_at, "alert", f"Alert {name}"))
     return sorted(marks, reverse=True)

@@ -11,6 +11,7 @@ from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations
 from registry.design.record.policy import OperationPolicy, Policy, Retry
 from registry.design.rules.calls.retry import join_with_and
+from registry.support.shortening import shorten
 
 MAX_PICTURES = 6
 MIN_LABELED_PERCENT = 11
@@ -87,7 +88,9 @@ class _Calls:
 def draw(contract: Contract) -> Picture | None:
     """Return None if the policy says nothing about time or retries."""
     timelines = _build_timelines(contract, _group_ordinary_calls(contract))
-    timelines += _build_timelines(contract, _list_own_calls(contract).values())[:MAX_PICTURES]
+    timelines += shorten(
+        _build_timelines(contract, _list_own_calls(contract).values()), MAX_PICTURES, "pictures of calls"
+    )
     return Picture(contract.name or "", tuple(timelines), has_common_scale=False) if timelines else None
 
 
@@ -156,7 +159,7 @@ def draw_changes(old: DesignRecord | None, new: DesignRecord) -> list[Picture]:
         for name, calls in _list_own_calls(after).items():
             title = f"{after.name}, {name}"
             pictures.append(_compare(title, (before, [old_calls[name]]), (after, [calls]), ("Before", "After")))
-    return list(filter(None, pictures))[:MAX_PICTURES]
+    return shorten(list(filter(None, pictures)), MAX_PICTURES, "pictures of calls")
 
 
 def _add_missing_policies(old: Contract, new: Contract) -> Contract:

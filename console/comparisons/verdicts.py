@@ -9,7 +9,6 @@ from registry.design.compatibility.effects import Example
 MAX_OPEN_GROUPS = 8
 MAX_GROUPS = 300
 MAX_LINES = 60
-MAX_KEYWORDS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +42,7 @@ def build_list(effects: Iterable[Effect]) -> EffectList:
     count = sum(map(len, members))
     left_out = sum(map(len, members[MAX_GROUPS:]))
     keywords = sorted({effect.keyword for group_effects in members for effect in group_effects if effect.keyword})
-    return EffectList(count, groups[:MAX_OPEN_GROUPS], groups[MAX_OPEN_GROUPS:], left_out, keywords[:MAX_KEYWORDS])
+    return EffectList(count, groups[:MAX_OPEN_GROUPS], groups[MAX_OPEN_GROUPS:], left_out, keywords)
 
 
 def _build_group(effects: list[Effect]) -> Group:

@@ -23,9 +23,9 @@ from registry.models.dead_letters.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
 from registry.services.monitoring.timeline import TimelineEntry
 from registry.support.errors import NotAllowed
+from registry.support.shortening import shorten
 
 LOOKBACK = timedelta(days=1)
-MAX_CHANGES = 5
 MAX_MERGE_CHOICES = 100
 
 
@@ -80,7 +80,7 @@ def _build_merge_context(group: DeadLetterGroup) -> dict[str, Any]:
         other.pk: visible_text.replace_with_code_points(
             f"{other.title[:60]}: {(other.example or other.summary)[:80]} {other.consumer[:40]}"
         )
-        for other in others.order_by("-open_letters", "-pk")[:MAX_MERGE_CHOICES]
+        for other in shorten(others.order_by("-open_letters", "-pk"), MAX_MERGE_CHOICES, "causes to merge with")
     }
     return {"other_groups": list(labels.items()), "merged_count": group.merged_groups.count()}
 
@@ -98,9 +98,7 @@ def _list_changes_before(source: DeadLetterSource, group: DeadLetterGroup) -> li
         return []
     environment = source.broker.environment
     until = group.first_at
-    return timeline.list_latest(
-        source.integration_id, environment=environment, since=until - LOOKBACK, until=until, limit=MAX_CHANGES
-    )
+    return timeline.list_latest(source.integration_id, environment=environment, since=until - LOOKBACK, until=until)
 
 
 def _read_content(letter: DeadLetter, by: Person) -> MaskedPayload | None:

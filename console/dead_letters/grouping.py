@@ -14,6 +14,7 @@ from console.requests import PageRequest
 from registry.dead_letters import causes
 from registry.models import DeadLetter, DeadLetterSource
 from registry.models.dead_letters.letters import UNDECIDED
+from registry.support.shortening import shorten
 
 GROUPINGS = {"error_class": "Error class", "event_type": "Event type", "origin": "Origin", "consumer": "Consumer"}
 MAX_COUNTED = 10_000
@@ -26,7 +27,6 @@ class Breakdown:
 
     column: str
     rows: list[tuple[str, int]]
-    other_value_count: int
     is_partial: bool
 
     @property
@@ -50,7 +50,7 @@ def load_breakdown(source: DeadLetterSource, column: str) -> Breakdown:
     for state_values in values_by_state:
         counts.update(state_values[:MAX_COUNTED])
     is_partial = any(len(state_values) > MAX_COUNTED for state_values in values_by_state)
-    return Breakdown(column, counts.most_common(MAX_ROWS), max(len(counts) - MAX_ROWS, 0), is_partial)
+    return Breakdown(column, shorten(counts.most_common(), MAX_ROWS, "values"), is_partial)
 
 
 @require_POST

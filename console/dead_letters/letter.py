@@ -33,6 +33,7 @@ from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, Person
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import DomainError
+from registry.support.shortening import shorten
 
 EDIT_TEMPLATE = "console/dead_letters/edit.html"
 MAX_COMPARED = 3
@@ -41,7 +42,6 @@ MAX_HIDDEN = 500
 MAX_MOVES = 100
 MAX_NOTES = 200
 MAX_LINEAGE = 20
-MAX_EDITS = 50
 BLANK_ROWS = 2
 TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 """The header of W3C Trace Context, with the ID of the trace."""
@@ -206,14 +206,21 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
         },
         "trace": _find_trace_id(content.headers),
         "tracing": design.record.monitoring.tracing if design else None,
-        "hidden": [(path, visible_text.replace_with_code_points(path)) for path in content.hidden[:MAX_HIDDEN]],
-        "moves": letter_history.build_steps(dead_letter.moves.select_related("by").order_by("-version")[:MAX_MOVES]),
+        "hidden": [
+            (path, visible_text.replace_with_code_points(path))
+            for path in shorten(content.hidden, MAX_HIDDEN, "hidden values")
+        ],
+        "moves": letter_history.build_steps(
+            shorten(dead_letter.moves.select_related("by").order_by("-version"), MAX_MOVES, "steps of its history")
+        ),
         "notes": [
-            (note, content.values.redact(note.text)) for note in dead_letter.notes.select_related("by")[:MAX_NOTES]
+            (note, content.values.redact(note.text))
+            for note in shorten(dead_letter.notes.select_related("by"), MAX_NOTES, "notes")
         ],
         "edits": _list_edits(dead_letter, content.values, by),
         "tries": [
-            (attempt, letter_history.describe_outcome(attempt)) for attempt in attempts.order_by("-number")[:MAX_MOVES]
+            (attempt, letter_history.describe_outcome(attempt))
+            for attempt in shorten(attempts.order_by("-number"), MAX_MOVES, "attempts")
         ],
         "lineage": _list_lineage(dead_letter),
         "may_keep": lambda: permissions.may_manage_sources(by, dead_letter.source.owner),
@@ -236,11 +243,10 @@ def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
     """Return all dead letters of the same message, oldest first, or an empty list if it failed only once."""
     root = dead_letter.root_id or dead_letter.pk
     relatives = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
-    rows = list(
-        relatives.only("state", "is_result_unknown", "moved_by_id", "died_at", "parent_id", "error_class", "reason")[
-            :MAX_LINEAGE
-        ]
+    relatives = relatives.only(
+        "state", "is_result_unknown", "moved_by_id", "died_at", "parent_id", "error_class", "reason"
     )
+    rows = shorten(relatives, MAX_LINEAGE, "failures of this message")
     return rows if len(rows) > 1 else []
 
 
@@ -248,7 +254,7 @@ def _list_edits(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> li
     """Return the edits, newest first. The newest one includes its changes."""
     all_edits: Any = dead_letter.edits.select_related("by").order_by("-pk")
     newest = list(all_edits[:MAX_COMPARED])
-    older = all_edits.defer("body", "headers")[MAX_COMPARED:MAX_EDITS] if len(newest) == MAX_COMPARED else []
+    older = all_edits.defer("body", "headers")[MAX_COMPARED:] if len(newest) == MAX_COMPARED else []
     diffs = edits.diff_edits(dead_letter, newest, by=by) if newest else {}
     return edit_diffs.describe_edits(dead_letter, [*newest, *older], diffs, hidden)
 

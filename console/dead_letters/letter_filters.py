@@ -10,7 +10,7 @@ from django.http import QueryDict
 
 from console.dead_letters import statuses
 from console.forms.numbers import parse_number
-from console.lists.list_pages import MAX_CHOICES, Choice
+from console.lists.list_pages import Choice
 from console.lists.listings import clean_param
 from console.text import visible_text
 from registry.dead_letters import sources
@@ -19,6 +19,7 @@ from registry.design.record.findings import Problem
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Invalid
+from registry.support.shortening import shorten
 
 MAX_LENGTH = 300
 MAX_ERROR_CHOICES = 50
@@ -121,7 +122,7 @@ def _parse_numbers(query: QueryDict) -> tuple[str, ...]:
 def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, Any]:
     """Return the choices for the list's filters."""
     groups = DeadLetterGroup.objects.filter(source=source).exclude(error_class="").order_by("-last_at", "-pk")
-    errors = groups.values_list("error_class", flat=True)[:MAX_ERROR_CHOICES]
+    errors = shorten(groups.values_list("error_class", flat=True), MAX_ERROR_CHOICES, "errors to filter by")
     return {
         "states": statuses.LABELS.items(),
         "ages": [(value, label) for value, (label, *_) in AGES.items()],
@@ -136,7 +137,7 @@ def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, A
 
 def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:
     assigned = DeadLetter.objects.filter(source=source, assignee=OuterRef("pk"))
-    assignees = Person.objects.filter(Exists(assigned)).order_by("username")[:MAX_CHOICES]
+    assignees = Person.objects.filter(Exists(assigned)).order_by("username")
     choices = {ME: "Me", NOBODY: "Nobody"} | {person.username: person.name for person in assignees}
     return list(({selected: selected} | choices if selected and selected not in choices else choices).items())
 

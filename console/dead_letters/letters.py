@@ -48,8 +48,10 @@ from registry.models import (
 )
 from registry.models.dead_letters.letters import IS_UNDECIDED, select_undecided
 from registry.support.errors import DomainError, Invalid, NotAllowed
+from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
+MAX_REDRIVES = 5
 MAX_COUNT = 1_000
 GROUPS_PER_PAGE = 25
 HOUR = timedelta(hours=1)
@@ -94,13 +96,14 @@ def dead_letters(request: PageRequest) -> HttpResponse:
     get_user(request)
     queryset = select_sources().annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
     # If the broker does not report the age of its oldest message, the age recorded in the registry is used.
-    rows = list(queryset.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
+    rows = shorten(
+        queryset.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk"), MAX_SOURCES, "sources"
+    )
     context = {
-        "sources": rows[:MAX_SOURCES],
+        "sources": rows,
         "charts": {
             key: small_charts.draw_day(counts) for key, counts in trends.load_depths(row.pk for row in rows).items()
         },
-        "is_cut": len(rows) > MAX_SOURCES,
         "counted_up_to": MAX_COUNT,
     }
     return render(request, "console/dead_letters/sources.html", context)
@@ -141,7 +144,11 @@ def source(request: PageRequest, source: int) -> HttpResponse:
         "clauses": find_clauses(route, [group.newest for group in page.rows if group.newest]),
         "states": states,
         "counted_up_to": MAX_COUNT,
-        "redrives": letter_source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")[:5],
+        "redrives": shorten(
+            letter_source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk"),
+            MAX_REDRIVES,
+            "redrives",
+        ),
         "may_read": permissions.may_read_messages(by, letter_source.pk),
         "may_keep": permissions.may_manage_sources(by, letter_source.owner),
         "may_redrive": permissions.may_redrive(by),

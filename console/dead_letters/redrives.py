@@ -26,6 +26,7 @@ from registry.models import (
     paginate,
 )
 from registry.support.errors import DomainError, Invalid
+from registry.support.shortening import shorten
 
 MAX_ACTIVE = 50
 MAX_NAMES = 6
@@ -79,11 +80,11 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     """List the redrives that wait for this user first, then the active ones, then the finished ones."""
     by = get_user(request)
     all_jobs = RedriveJob.objects.listing().with_failure_counts()
-    waiting_for_me = list(all_jobs.waiting_for(by).order_by("requested_at", "pk")[:MAX_ACTIVE])
+    waiting_for_me = shorten(all_jobs.waiting_for(by).order_by("requested_at", "pk"), MAX_ACTIVE, "unfinished redrives")
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
     context = {
         "to_second": waiting_for_me,
-        "moving": active.order_by("-requested_at", "-pk")[:MAX_ACTIVE],
+        "moving": shorten(active.order_by("-requested_at", "-pk"), MAX_ACTIVE, "unfinished redrives"),
         "page": paginate(all_jobs.ended(), order="-requested_at", cursor=read_cursor(request.GET)),
     }
     return render(request, "console/dead_letters/redrives/list.html", context)
@@ -138,7 +139,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "excerpts": load_excerpts(job.source, [item.letter for item in page.rows]) if may_read else {},
         "note_label": _get_note_label(allowed),
         "how": SETTLE_LABEL,
-        "seconds": jobs.select_approvers(job)[:MAX_NAMES] if awaits_approval else [],
+        "seconds": shorten(jobs.select_approvers(job), MAX_NAMES, "approvers") if awaits_approval else [],
         "show": show,
         "filter_label": labels.get(show, ""),
         "has_edited": awaits_approval and edited.exists(),

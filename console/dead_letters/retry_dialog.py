@@ -33,6 +33,7 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, RedriveJob
 from registry.support.errors import DomainError, NotAllowed
+from registry.support.shortening import shorten
 
 MAX_NAMES = 6
 FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent", "limit")
@@ -129,7 +130,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "skipped_envelopes": sum(part.skipped_envelopes for part in plans),
         "questions": questions,
         "may_accept": may_accept,
-        "leads": sources.select_leads(letter_source)[:MAX_NAMES],
+        "leads": sources.select_leads(letter_source),
         "may_administer": lambda: permissions.may_manage_catalog(by),
         "next_query": urlencode({"next": f"{request.path}?{request.GET.urlencode()}"}),
         "may_choose": any(_list_allowed(question, may_accept=may_accept) for question in questions),
@@ -143,7 +144,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "posted": typed,
         "key": typed["idempotency_key"] or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
-        "approvers": jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMES],
+        "approvers": lambda: shorten(jobs.select_approvers(RedriveJob(requested_by=by)), MAX_NAMES, "approvers"),
         "edits": _list_edits(targeted_letters, ready_plans),
         "problems": {problem.path: problem for problem in problems},
         "other_problems": [problem for problem in problems if problem.path not in FORM_FIELDS],
@@ -290,4 +291,4 @@ def _list_edits(targeted_letters: QuerySet[Any], plans: list[Plan]) -> list[Any]
     """Return the newest edits of the first messages that would be sent."""
     topics = [plan.topic for plan in plans if plan.edited]
     sendable = targeted_letters.filter(target__in=topics)
-    return list(edits.select_newest(sendable.values("pk"))[:MAX_NAMES]) if topics else []
+    return shorten(edits.select_newest(sendable.values("pk")), MAX_NAMES, "edits") if topics else []

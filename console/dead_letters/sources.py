@@ -30,6 +30,7 @@ from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.dead_letters.letters import select_undecided
 from registry.support.errors import Conflict, DomainError, Invalid
+from registry.support.shortening import shorten
 
 MAX_COUNT = 10_000
 MAX_CAUSES = 10
@@ -61,12 +62,9 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
     queryset = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
     causes = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
     causes = causes.select_related("source__broker__environment").order_by("-open_letters", "pk")
-    first_causes = list(
-        causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))[: MAX_CAUSES + 1]
-    )
+    causes = causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))
     context = subject.build_head_context(integration, by=by, tab="dead-letters") | {
-        "causes": first_causes[:MAX_CAUSES],
-        "has_more_causes": len(first_causes) > MAX_CAUSES,
+        "causes": shorten(causes, MAX_CAUSES, "causes"),
         "sources": queryset.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT)),
         "counted_up_to": MAX_COUNT,
         "proposed": _list_proposals(integration),

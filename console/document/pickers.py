@@ -19,7 +19,7 @@ from registry.services.validation import is_storable
 from registry.support.names import derive_slug
 
 P = TypeVar("P", bound=AnsweredPlace)
-MAX_OPTIONS = 500
+MAX_SUGGESTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
 MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
 
@@ -78,10 +78,10 @@ class Names:
                 return []
             return [operation.name for operation in node.contract.stored.operations if operation.name]
         if kind == "brokers":
-            return Broker.objects.order_by("slug").values_list("slug", flat=True).distinct()[:MAX_OPTIONS]
+            return Broker.objects.order_by("slug").values_list("slug", flat=True).distinct()[:MAX_SUGGESTIONS]
         if kind == "environments":
             return self._environments.values()
-        return list(MODELS[kind].objects.order_by("name").values_list("name", flat=True)[:MAX_OPTIONS])
+        return list(MODELS[kind].objects.order_by("name").values_list("name", flat=True)[:MAX_SUGGESTIONS])
 
     def list_missing_custom_rows(self, items: P) -> list[P]:
         """Return an empty row for each custom field that is defined, and that the record doesn't have."""

@@ -14,15 +14,7 @@ from django.views.decorators.http import require_safe
 from console.current_user import get_user
 from console.inbox.action_rows import ActionRow, get_page
 from console.inbox.news import MAX_RECENT, describe_changes, list_news
-from console.inbox.pending_rows import (
-    MAX_ROWS,
-    NO_ROWS,
-    PendingRows,
-    is_cut,
-    load_changed_visits,
-    load_waiting,
-    truncate,
-)
+from console.inbox.pending_rows import MAX_ROWS, load_changed_visits, load_waiting
 from console.inbox.tasks import list_tasks
 from console.notifications import notices
 from console.requests import PageRequest
@@ -34,8 +26,10 @@ from registry.services.notifications import review_links
 from registry.services.notifications.notices import mark_seen
 from registry.services.set_up import organisation
 from registry.support.page_paths import build_path, find_integration_slug
+from registry.support.shortening import shorten
 
 MAX_NOTICES = 100
+MAX_SCHEDULED = 5
 STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
 
@@ -45,7 +39,7 @@ def inbox(request: PageRequest) -> HttpResponse:
     if request.GET.get("show") == "earlier":
         return render(request, "console/inbox.html", notices.build_history_context(request))
     granted = permissions.get_permissions(by)
-    drafts = queries.list_drafts(by, limit=MAX_ROWS + 1)
+    drafts = shorten(queries.select_drafts(by), MAX_ROWS, "drafts")
     present = queries.check_presence(by)
     is_administrator = "manage_catalog" in granted
     if is_administrator and not present.has_integrations and organisation.needs_set_up():
@@ -53,11 +47,11 @@ def inbox(request: PageRequest) -> HttpResponse:
     shows_steps = is_administrator and present.set_up_name is not None
     waiting = load_waiting(by, granted, present)
     tasks = list_tasks(by, granted, present, waiting, drafts)
-    waiting["changed"] = NO_ROWS
+    waiting["changed"] = []
     if present.has_visits:
         waiting["changed"] = load_changed_visits(by)
     listed_pages = {get_page(task.url) for task in tasks}
-    changes = list(describe_changes(waiting["changed"].rows))
+    changes = list(describe_changes(waiting["changed"]))
     rows = _merge_rows([*tasks, *(change for change in changes if get_page(change.url) in listed_pages)])
     latest_notices = list(Notice.objects.filter(person=by)[:MAX_NOTICES]) if present.has_notices else []
     news = list_news(latest_notices, changes, listed_pages)
@@ -65,17 +59,16 @@ def inbox(request: PageRequest) -> HttpResponse:
         mark_seen(by, latest_notices[0])
     review_urls = review_links.build_for_integrations({_get_reviewed_slug(row) for row in (*rows, *news)} - {""}, by)
 
-    def list_others(integrations: Iterable[Any]) -> PendingRows:
-        return truncate(row for row in integrations if reverse("review", args=[row.slug]) not in listed_pages)
+    def list_others(integrations: Iterable[Any]) -> list[Any]:
+        return [row for row in integrations if reverse("review", args=[row.slug]) not in listed_pages]
 
     context = waiting | {
         "tasks": [_name_rounds(row, review_urls) for row in rows],
         "news": [_name_rounds(row, review_urls) for row in news],
-        "is_cut": is_cut(waiting),
-        "submitted": list_others(queries.list_submitted(by, limit=MAX_ROWS + 1)),
+        "submitted": list_others(shorten(queries.select_submitted(by), MAX_ROWS, "reviews")),
         "drafts": list_others(drafts),
-        "recent": queries.list_recently_approved(limit=MAX_RECENT),
-        "scheduled": queries.list_scheduled(limit=MAX_RECENT),
+        "recent": queries.select_recently_approved()[:MAX_RECENT],
+        "scheduled": shorten(queries.select_scheduled(), MAX_SCHEDULED, "scheduled releases"),
         "has_change_sets": present.has_change_sets,
         "may_edit": "write_record" in granted,
         "organisation_name": present.set_up_name,
@@ -99,8 +92,8 @@ def count_tasks(request: PageRequest) -> HttpResponse:
     granted = permissions.get_permissions(by)
     present = queries.check_presence(by)
     waiting = load_waiting(by, granted, present)
-    tasks = list_tasks(by, granted, present, waiting, queries.list_drafts(by, limit=MAX_ROWS))
-    context = {"count": len(_merge_rows(tasks)), "is_cut": is_cut(waiting)}
+    tasks = list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
+    context = {"tasks": _merge_rows(tasks)}
     return render(request, "console/notifications/notices_count.html", context)
 
 

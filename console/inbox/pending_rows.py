@@ -1,7 +1,5 @@
 """Loads the first rows of what waits for a user."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Any
 
 from django.db.models import Q, QuerySet
@@ -9,6 +7,7 @@ from django.db.models import Q, QuerySet
 from console.lists.listings import load_only
 from registry.models import Person, RedriveJob, Review, Thread, Visit
 from registry.models.accounts.people import select_display_name
+from registry.support.shortening import shorten
 
 MAX_ROWS = 20
 REVIEW_FIELDS = ("version", "due_at", "integration__name", "integration__slug")
@@ -17,60 +16,36 @@ REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration_
 VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
 
 
-@dataclass(frozen=True, slots=True)
-class PendingRows:
-    """The first rows of a kind of task, and their total number up to a limit."""
-
-    rows: tuple[Any, ...]
-    count: str
-
-    def __bool__(self) -> bool:
-        return bool(self.rows)
-
-
-NO_ROWS = PendingRows((), "0")
-
-
-def load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, PendingRows]:
-    threads = NO_ROWS
+def load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, list[Any]]:
+    threads = []
     if present.has_threads:
         threads = _load_first(Thread.objects.waiting_for(by), "path", "revision__state", *REVISION_FIELDS)
     return {"to_sign": _load_reviews_to_sign(by), "redrives": _load_waiting_redrives(by, granted), "to_answer": threads}
 
 
-def load_changed_visits(by: Person) -> PendingRows:
-    return _load_first(Visit.objects.with_changes_for(by), *VISIT_FIELDS, *list_name_fields("review__ended_by"))
-
-
-def is_cut(waiting: dict[str, PendingRows]) -> bool:
-    return any(pending.count.endswith("+") for pending in waiting.values())
-
-
-def truncate(all_rows: Iterable[Any]) -> PendingRows:
-    rows = tuple(all_rows)
-    if len(rows) > MAX_ROWS:
-        return PendingRows(rows[:MAX_ROWS], f"{MAX_ROWS}+")
-    return PendingRows(rows, str(len(rows)))
+def load_changed_visits(by: Person) -> list[Any]:
+    visits = load_only(Visit.objects.with_changes_for(by), *VISIT_FIELDS, *list_name_fields("review__ended_by"))
+    return shorten(visits, MAX_ROWS, "changed reviews")
 
 
 def list_name_fields(person: str) -> tuple[str, ...]:
     return tuple(f"{person}__{field}" for field in ("first_name", "last_name", "username"))
 
 
-def _load_first(queryset: QuerySet[Any], *fields: str) -> PendingRows:
-    return truncate(load_only(queryset, *fields)[: MAX_ROWS + 1])
+def _load_first(queryset: QuerySet[Any], *fields: str) -> list[Any]:
+    return shorten(load_only(queryset, *fields), MAX_ROWS, "tasks")
 
 
-def _load_reviews_to_sign(by: Person) -> PendingRows:
+def _load_reviews_to_sign(by: Person) -> list[Any]:
     reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
     reviews = reviews.filter(change_set_entry=None)
-    return truncate(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True)[: MAX_ROWS + 1])
+    return shorten(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True), MAX_ROWS, "tasks")
 
 
-def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> PendingRows:
+def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
     """Return the redrives that `permissions.may_second` lets this user approve, and their own that ask something."""
     if not granted & {"redrive_letters", "approve_revision"}:
-        return NO_ROWS
+        return []
     needs_approval = Q(state=RedriveJob.State.AWAITING_APPROVAL) & ~Q(requested_by=by)
     needs_answer = Q(requested_by=by, is_report_due=True) & ~Q(question="")
     jobs = RedriveJob.objects.filter(needs_approval | needs_answer)

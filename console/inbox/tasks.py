@@ -11,7 +11,7 @@ from django.utils import timezone
 from console.change_sets import tasks as change_set_tasks
 from console.inbox import upkeep_tasks
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow
-from console.inbox.pending_rows import MAX_ROWS, PendingRows, list_name_fields
+from console.inbox.pending_rows import MAX_ROWS, list_name_fields
 from console.lists.listings import load_only
 from console.problems import rows as problem_rows
 from console.templatetags.editing import as_text
@@ -20,37 +20,38 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record.labels import format_path
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, Review, Revision
 from registry.services.monitoring import outages
+from registry.support.shortening import shorten, widen
 
 MAX_URGENT_SOURCES = 5
 OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
 
 
 def list_tasks(
-    by: Person, granted: frozenset[str], present: Any, waiting: dict[str, PendingRows], drafts: list[Any]
+    by: Person, granted: frozenset[str], present: Any, waiting: dict[str, list[Any]], drafts: list[Any]
 ) -> list[ActionRow]:
     tasks: list[ActionRow] = []
     if "override_settings" in granted:
         tasks += _build_outage_tasks()
     if present.has_dead_letters:
-        sources = waiting_sources.list_longest_waiting(by, limit=MAX_URGENT_SOURCES)
+        sources = waiting_sources.list_longest_waiting(by, limit=widen(MAX_URGENT_SOURCES) + 1)
         if "redrive_letters" not in granted:
             sources = [source for source in sources if source.is_mine]
-        tasks += problem_rows.describe_dead_letters(sources)
+        tasks += problem_rows.describe_dead_letters(shorten(sources, MAX_URGENT_SOURCES, "tasks"))
     if present.lacks_destinations and not by.is_external:
         tasks += _build_destination_tasks(by)
-    tasks += _build_signature_tasks(waiting["to_sign"].rows)
+    tasks += _build_signature_tasks(waiting["to_sign"])
     if present.has_change_sets:
         tasks += change_set_tasks.build_tasks(by)
-    tasks += _build_redrive_tasks(waiting["redrives"].rows)
+    tasks += _build_redrive_tasks(waiting["redrives"])
     if granted & {"override_settings", "approve_revision"}:
         tasks += _build_override_tasks(by, works_alone=present.is_alone and "approve_revision" in granted)
     if "approve_revision" in granted:
-        tasks += _build_retirement_tasks(Integration.objects.awaiting_retirement(by)[:MAX_ROWS])
+        tasks += _build_retirement_tasks(shorten(Integration.objects.awaiting_retirement(by), MAX_ROWS, "tasks"))
     if present.has_due_reviews:
         tasks += _build_confirmation_tasks(by)
-    tasks += upkeep_tasks.build(by, granted, present, limit=MAX_ROWS)
-    tasks += _build_revision_tasks(drafts[:MAX_ROWS])
-    tasks += _build_comment_tasks(waiting["to_answer"].rows)
+    tasks += upkeep_tasks.build(by, granted, present)
+    tasks += _build_revision_tasks(drafts)
+    tasks += _build_comment_tasks(waiting["to_answer"])
     tasks.sort(key=lambda task: (task.urgency, task.moment))
     return tasks
 
@@ -58,11 +59,12 @@ def list_tasks(
 def _build_outage_tasks() -> Iterator[ActionRow]:
     callers = [caller for caller in outages.list_troubled_callers() if caller.environment.is_production]
     broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
-    return problem_rows.describe_outages(broken[:MAX_ROWS])
+    return problem_rows.describe_outages(shorten(broken, MAX_ROWS, "tasks"))
 
 
 def _build_destination_tasks(by: Person) -> Iterator[ActionRow]:
-    for source in DeadLetterSource.objects.awaiting_destination(by).select_related("broker__environment")[:MAX_ROWS]:
+    sources = DeadLetterSource.objects.awaiting_destination(by).select_related("broker__environment")
+    for source in shorten(sources, MAX_ROWS, "tasks"):
         yield ActionRow(
             DUE,
             source.created_at,
@@ -132,8 +134,8 @@ def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRo
     ended = Override.objects.to_review().order_by("ended_at")
     if not works_alone:
         ended = ended.exclude(begun_by=by)
-    overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))[:MAX_ROWS]
-    return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(overrides))
+    overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))
+    return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks")))
 
 
 def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:
@@ -155,7 +157,7 @@ def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Act
 
 def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
     rows = Integration.objects.awaiting_confirmation(by).values_list("name", "slug", "review_due_on")
-    for name, slug, due_on in rows[:MAX_ROWS]:
+    for name, slug, due_on in shorten(rows, MAX_ROWS, "tasks"):
         assert due_on is not None
         due_at = datetime.combine(due_on, time.max, UTC)
         yield ActionRow(

@@ -7,27 +7,29 @@ from django.db.models import OuterRef, QuerySet, Subquery
 from django.urls import reverse
 
 from console.inbox.action_rows import DUE, LATE, ActionRow
+from console.inbox.pending_rows import MAX_ROWS
 from registry.access import permissions
 from registry.models import ChangeSetEntry, PendingPromotion, Person, Reorganisation, Review, ReviewCheck, inbox
+from registry.support.shortening import shorten
 
 
-def build(by: Person, granted: frozenset[str], present: Any, *, limit: int) -> Iterator[ActionRow]:
+def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[ActionRow]:
     if present.has_promotions and "approve_revision" in granted:
-        yield from _build_promotion_tasks(limit)
+        yield from _build_promotion_tasks()
     if present.has_stuck_reviews and "manage_catalog" in granted:
-        yield from describe_stuck_reviews(select_stuck_reviews()[:limit])
+        yield from describe_stuck_reviews(shorten(select_stuck_reviews(), MAX_ROWS, "tasks"))
     elif present.has_stuck_reviews and "write_record" in granted:
         editable = permissions.select_editable_integrations(by)
         orphaned = select_stuck_reviews().filter(submitted_by__is_active=False, integration__in=editable)
-        yield from describe_stuck_reviews(orphaned[:limit])
-    for party in inbox.list_returned_parties(by, limit=limit) if present.has_roll_backs else ():
+        yield from describe_stuck_reviews(shorten(orphaned, MAX_ROWS, "tasks"))
+    for party in shorten(inbox.select_returned_parties(by), MAX_ROWS, "tasks") if present.has_roll_backs else ():
         system = party.system__name or party.system_slug
         text = f"A rollback brought back {system}, whose team has no rights to this record. Name it as a party again."
         url = reverse("design", args=[party.slug], fragment="parties")
         yield ActionRow(DUE, party.at, "rolled back", "warning", party.name, "", text, url, "Edit")
     if present.has_reorganisations and permissions.may_decide_reorganisations(by):
         waiting = Reorganisation.objects.filter(state=Reorganisation.State.WAITING).exclude(requested_by=by)
-        for row in waiting.select_related("requested_by")[:limit]:
+        for row in shorten(waiting.select_related("requested_by"), MAX_ROWS, "tasks"):
             text = f"{row.requested_by.name} would gain the right to read messages."
             url = reverse("reorganisation", args=[row.pk])
             yield ActionRow(DUE, row.requested_at, "requested", "edit", row.title, "", text, url, "Decide")
@@ -50,7 +52,7 @@ def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[ActionRow]:
         )
 
 
-def _build_promotion_tasks(limit: int) -> Iterator[ActionRow]:
+def _build_promotion_tasks() -> Iterator[ActionRow]:
     promotions = PendingPromotion.objects.waiting().select_related("integration", "environment", "revision")
     fields = ("integration__name", "integration__slug", "revision__major", "revision__minor", "revision__approved_at")
     entries = ChangeSetEntry.objects.filter(review__revision=OuterRef("revision"), review__state=Review.State.APPROVED)
@@ -58,7 +60,7 @@ def _build_promotion_tasks(limit: int) -> Iterator[ActionRow]:
     with_sets: Any = promotions.annotate(
         set_id=Subquery(entries.values("change_set")), set_title=Subquery(entries.values("change_set__title"))
     )
-    for promotion in with_sets.only(*fields, "environment__name", "environment__slug")[:limit]:
+    for promotion in shorten(with_sets.only(*fields, "environment__name", "environment__slug"), MAX_ROWS, "tasks"):
         integration, revision, environment = promotion.integration, promotion.revision, promotion.environment
         url = reverse(
             "release", args=[integration.slug], query={"environment": environment.slug, "version": revision.version}

@@ -21,6 +21,7 @@ from registry.design.record import addresses, documents, labels
 from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.support.errors import DomainError
+from registry.support.shortening import shorten
 
 MAX_THREADS = 200
 
@@ -92,7 +93,11 @@ def list_threads(revision: Revision, sheet: Sheet, *, by: Person, since: Visit |
     comments = Prefetch("comments", Comment.objects.with_changes().select_related("by", "decided_by"))
     queryset = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
     # PostgreSQL sorts missing times first in a descending order.
-    threads = list(queryset.prefetch_related(comments).order_by("-resolved_at", "opened_at", "id")[:MAX_THREADS])
+    threads = list(
+        shorten(
+            queryset.prefetch_related(comments).order_by("-resolved_at", "opened_at", "id"), MAX_THREADS, "comments"
+        )
+    )
     may_resolve_all = bool(threads) and _may_resolve_all(revision, by)
     displays = []
     for thread in threads:

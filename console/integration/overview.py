@@ -29,6 +29,7 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.monitoring import paging, waiting_letters
 from registry.services.monitoring.observations.estimates import load_all_estimates
+from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 
 MAX_ALERTS = 5
@@ -149,7 +150,7 @@ def _list_retrying(record: DesignRecord) -> set[str]:
 
 def _describe_observations(integration: Integration, record: DesignRecord, readings: list[Reading]) -> dict[str, Any]:
     entries = Observation.objects.current().filter(integration=integration).select_related("environment")
-    rows = list(entries.with_other_traffic().order_by("-calls_per_minute", "id")[:MAX_OBSERVATIONS])
+    rows = shorten(entries.with_other_traffic().order_by("-calls_per_minute", "id"), MAX_OBSERVATIONS, "observations")
     for entry in rows:
         entry.integration = integration
     failing = {(reading.environment_id, reading.contract) for reading in readings if reading.is_failing}
@@ -167,7 +168,6 @@ def _describe_observations(integration: Integration, record: DesignRecord, readi
         "has_failures": bool(failing),
         "doubt": doubt,
         "gaps": [entry for entry in rows if entry.state == Observation.State.NOT_OBSERVED],
-        "is_cut": len(rows) == MAX_OBSERVATIONS,
         "measured_contracts": measured_contracts,
         "has_telemetry": any(contract.measurement for contract in measured_contracts),
     }
@@ -181,7 +181,7 @@ def _list_operating_concerns(
 ) -> Iterator[Concern]:
     live_url = reverse("live", args=[integration.slug], query={"environment": environment.slug})
     alerts = Alert.objects.firing().filter(integration=integration)
-    for alert in alerts.select_related("environment")[:MAX_ALERTS]:
+    for alert in shorten(alerts.select_related("environment"), MAX_ALERTS, "alerts"):
         if not alert.is_explained_by(readings):
             place = f" in {alert.environment.name}" if alert.environment else ""
             yield Concern("warn", f"Alert{place}: {alert.summary or alert.name}", live_url)

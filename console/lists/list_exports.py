@@ -20,7 +20,6 @@ from registry.models.live.versions import load_live_versions
 from registry.support import streaming
 from registry.support.days import parse_day
 
-MAX_SELECTED = 200
 BATCH_SIZE = 200
 COLUMNS = (
     *("slug", "name", "project", "state", "type", "criticality", "errors", "warnings"),
@@ -48,7 +47,7 @@ def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa
     query = QueryDict(request.GET["query"]) if "query" in request.GET else request.GET
     list_query = ListQuery.parse(INTEGRATIONS.load_custom_fields(), query)
     queryset = Integration.objects.listing(**list_query.to_arguments(get_user(request)))
-    if slugs := request.GET.getlist("chosen")[:MAX_SELECTED]:
+    if slugs := request.GET.getlist("chosen"):
         queryset = queryset.filter(slug__in=[slug.replace("\x00", "") for slug in slugs])
     if live_on := list_query.filters["live_on"]:
         day = parse_day("live_on", live_on)

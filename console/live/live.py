@@ -24,6 +24,7 @@ from registry.models.monitoring import minutes
 from registry.services.live import board, roll_backs, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.monitoring import effects
+from registry.support.shortening import shorten, widen
 from registry.telemetry.reported import add_minutes
 
 MAX_INSTANCES = 50
@@ -46,7 +47,6 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "integration": integration,
         "served": served,
         "selected": selected,
-        "most_instances": MAX_INSTANCES,
         **(_build_instance_context(integration, selected) if selected else {}),
     }
     if is_poll:
@@ -72,7 +72,7 @@ def _build_settings_context(release: Release) -> dict[str, Any]:
     body = release.settings
     designed = compile_settings(release.revision.record, release.environment.slug) if release.override else body
     record, _ = build_served_record(release)
-    drawn_contracts = record.contracts[: policy_picture.MAX_PICTURES]
+    drawn_contracts = shorten(record.contracts, policy_picture.MAX_PICTURES, "pictures of calls")
     pictures = {contract.name: policy_picture.draw(contract) for contract in drawn_contracts}
     return {
         "blocks": [(block, pictures.pop(block.name, None)) for block in settings_table.build_blocks(body, designed)],
@@ -115,9 +115,9 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
             sums = [(counter, getattr(total, counter)) for counter in COUNTERS]
         action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
         contracts.append((name, breakers.get(name, []), sums, action_result))
-    lines = board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES)
+    lines = board.list_instance_statuses(integration, environment, selected.release, limit=widen(MAX_INSTANCES) + 1)
     return {
-        "lines": lines,
+        "lines": shorten(lines, MAX_INSTANCES, "instances"),
         "has_signed_mode": any(line.report.instance.is_in_signed_mode for line in lines),
         "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
@@ -135,7 +135,7 @@ def _find_opening(breakers: list[board.Breaker]) -> float:
 def _build_alert_context(integration: Integration, selected: EnvironmentStatus | None) -> dict[str, Any]:
     """Return the firing alerts, and the release that one in the shown environment followed."""
     firing = Alert.objects.firing().filter(integration=integration).select_related("environment", "integration")
-    alerts = list(firing[:MAX_ALERTS])
+    alerts = shorten(firing, MAX_ALERTS, "alerts")
     own_alerts = [alert for alert in alerts if selected and alert.environment_id == selected.environment.pk]
     alert = own_alerts[-1] if own_alerts else None
     readings = subject.get_health(integration).readings

@@ -10,7 +10,6 @@ from console.manual import contents, files, pages, search
 from console.requests import PageRequest
 
 MAX_QUERY_LENGTH = 100
-MAX_MATCHES = 30
 
 
 @require_safe
@@ -36,7 +35,7 @@ def send_attachment(request: PageRequest, attachment: str) -> HttpResponse:
 def search_pages(request: PageRequest) -> HttpResponse:
     query = request.GET.get("words", "")[:MAX_QUERY_LENGTH].strip()
     matches = search.search(query) if query else []
-    return _render(request, "search", {"words": query, "matches": matches[:MAX_MATCHES], "count": len(matches)})
+    return _render(request, "search", {"words": query, "matches": matches, "count": len(matches)})
 
 
 def _render(

@@ -20,6 +20,7 @@ from registry.design.record.events import Event
 from registry.design.writing.new_items import METHODS_WITH_BODY
 from registry.formats.exporters.event_examples import format_example
 from registry.models import Revision
+from registry.support.shortening import shorten
 
 MAX_LISTED_URLS = 6
 register = template.Library()
@@ -117,7 +118,7 @@ def list_base_urls(sheet: Sheet) -> list[tuple[str, Node]]:
     urls = []
     for contract in sheet.root["contracts"]:
         urls += [(name_place(row, sheet), row["url"]) for row in contract["base_urls"] if row.stored.url]
-    return sorted(urls, key=lambda url: "prod" not in url[0].lower())[:MAX_LISTED_URLS]
+    return shorten(sorted(urls, key=lambda url: "prod" not in url[0].lower()), MAX_LISTED_URLS, "URLs")
 
 
 @register.simple_tag

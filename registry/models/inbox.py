@@ -67,7 +67,7 @@ def _select_roll_backs(person: Person) -> QuerySet[Release]:
     return Release.objects.filter(is_own, kind=Release.Kind.ROLLED_BACK)
 
 
-def list_returned_parties(person: Person, *, limit: int) -> list[Any]:
+def select_returned_parties(person: Person) -> QuerySet[Any, Any]:
     """Return the systems that a rollback has made live again, and whose teams have no rights to the record."""
     roll_backs = _select_roll_backs(person)
     with_rights = IndexedParty.objects.filter(
@@ -85,10 +85,10 @@ def list_returned_parties(person: Person, *, limit: int) -> list[Any]:
             at=Subquery(roll_backs.filter(revision=OuterRef("revision")).order_by("-pk").values("released_at")[:1]),
         )
     )
-    return _load(parties, limit, "name", "slug", "at", "system_slug", "system__name")
+    return parties.values_list("name", "slug", "at", "system_slug", "system__name", named=True)
 
 
-def list_drafts(person: Person, *, limit: int) -> list[Any]:
+def select_drafts(person: Person) -> QuerySet[Any, Any]:
     """Return the drafts that the user created or edited, the latest first."""
     all_drafts = Revision.objects.filter(state=Revision.State.DRAFT).order_by().values("pk")
     edited = all_drafts.filter(_is_among("pk", Contribution.objects.filter(person=person).values("revision")))
@@ -98,10 +98,10 @@ def list_drafts(person: Person, *, limit: int) -> list[Any]:
     integrations = integrations.annotate(
         version=_format_version("current"), last_review=Subquery(rounds.values("state")[:1])
     )
-    return _load(integrations, limit, "name", "slug", "purpose", "updated_at", "version", "last_review")
+    return integrations.values_list("name", "slug", "purpose", "updated_at", "version", "last_review", named=True)
 
 
-def list_submitted(person: Person, *, limit: int) -> list[Any]:
+def select_submitted(person: Person) -> QuerySet[Any, Any]:
     """Return the open reviews that the user requested, the oldest first."""
     signatures = SignOff.objects.filter(review=OuterRef("pk"), voided_at=None).order_by().values("pk")
     reviews = Review.objects.open().filter(submitted_by=person).order_by("submitted_at", "id")
@@ -110,18 +110,18 @@ def list_submitted(person: Person, *, limit: int) -> list[Any]:
         signed=Func(ArraySubquery(signatures), function="cardinality", output_field=IntegerField()),
         required=Sql(_REQUIRED_SIGNATURES, "requirement", output_field=IntegerField()),
     )
-    return _load(reviews, limit, "name", "slug", "version", "due_at", "signed", "required")
+    return reviews.values_list("name", "slug", "version", "due_at", "signed", "required", named=True)
 
 
-def list_recently_approved(*, limit: int) -> list[Any]:
+def select_recently_approved() -> QuerySet[Any, Any]:
     reviews = Review.objects.filter(state=Review.State.APPROVED).order_by("-ended_at", "-id")
     reviews = reviews.annotate(**_OF_INTEGRATION, approved_version=_format_version("revision"))
-    return _load(reviews, limit, "name", "slug", "approved_version")
+    return reviews.values_list("name", "slug", "approved_version", named=True)
 
 
-def list_scheduled(*, limit: int) -> list[Any]:
+def select_scheduled() -> QuerySet[Any, Any]:
     releases = ScheduledRelease.objects.waiting().annotate(**_OF_INTEGRATION)
-    return _load(releases, limit, "name", "slug", "due_at", "environment__name", "environment__slug")
+    return releases.values_list("name", "slug", "due_at", "environment__name", "environment__slug", named=True)
 
 
 def _is_among(field: str, ids: QuerySet[Any]) -> Q:
@@ -131,7 +131,3 @@ def _is_among(field: str, ids: QuerySet[Any]) -> Q:
 
 def _format_version(revision: str) -> Concat:
     return Concat(f"{revision}__major", Value("."), f"{revision}__minor", output_field=CharField())
-
-
-def _load(rows: QuerySet[Any], limit: int, *fields: str) -> list[Any]:
-    return list(rows.values_list(*fields, named=True)[:limit])

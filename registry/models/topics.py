@@ -9,6 +9,8 @@ from typing import Any
 from django.contrib.postgres.aggregates import ArrayAgg, BoolOr
 from django.db.models import Count, F, Func, Q
 
+from registry.support.shortening import shorten
+
 from .authoring.index import IndexedEvent, IndexedParty, IndexedTopic
 from .authoring.integrations import Integration
 from .authoring.revisions import Revision
@@ -220,7 +222,7 @@ def list_declarations(name: str) -> list[Declaration]:
         "revision__indexed_parties", "revision__indexed_events", "revision__indexed_topics"
     ).defer("revision__document", "revision__integration__search_text")
     ordered = rows.order_by("revision__integration__name", "revision__integration_id", "-revision__number", "id")
-    declarations = [Declaration(row) for row in ordered[:MAX_DECLARATIONS]]
+    declarations = [Declaration(row) for row in shorten(ordered, MAX_DECLARATIONS, "versions")]
     compared = [
         declaration for declaration in declarations if declaration.integration.state != Integration.State.RETIRED
     ]
@@ -235,7 +237,7 @@ def list_event_declarations(type: str) -> list[IndexedEvent]:  # noqa: A002 - th
     rows = rows.prefetch_related("revision__indexed_topics")
     rows = rows.defer("revision__document", "revision__integration__search_text")
     ordered = rows.order_by("revision__integration__name", "revision__integration_id", "-revision__number", "id")
-    return list(ordered[:MAX_DECLARATIONS])
+    return shorten(ordered, MAX_DECLARATIONS, "versions")
 
 
 def _mark_differences(compared: list[Declaration], aspect: str) -> None:

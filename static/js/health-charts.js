@@ -133,13 +133,15 @@
   }
 
   async function refresh() {
+    let response;
     try {
-      health = await (await fetch(section.dataset.charts)).json();
+      response = await fetch(section.dataset.charts);
+      health = await response.json();
     } catch {
       status.textContent = "The charts can't be loaded, and may be out of date.";
       return;
     }
-    status.textContent = "";
+    status.textContent = response.headers.has("Registry-Incomplete") ? "Only the newest marks are drawn. The table leads to the others." : "";
     section.querySelector("[data-sources]").textContent = health.sources.length ? `Calls from: ${health.sources.join(", ")}` : "";
     section.querySelectorAll("figure").forEach(drawFigure);
   }

@@ -19,7 +19,7 @@ from console.forms.numbers import parse_number
 from registry.design import diff
 from registry.design.merge import Conflict, Side
 from registry.design.record import SECTIONS, DesignRecord, documents, labels
-from registry.design.record.base import format_duration, is_slug
+from registry.design.record.base import MAX_LIST_LENGTH, format_duration, is_slug
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.overview import IntegrationType
 from registry.formats import importers
@@ -34,6 +34,7 @@ from registry.models import Revision, System, Team, Upload
 from registry.services.authoring import starting, uploads
 from registry.support import names
 from registry.support.errors import Invalid
+from registry.support.shortening import shorten
 
 MAX_ITEMS = 12
 MAX_PARTS = 20
@@ -126,7 +127,8 @@ class Answers:
                 values["spellings"][values[side]] = typed
         for name, choices in CHOICES.items():
             values[name] = values[name] if values[name] in dict(choices) else ""
-        values["only"] = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
+        selectors = post.getlist("only")[:MAX_LIST_LENGTH]
+        values["only"] = tuple(selector[:300].replace("\x00", "") for selector in selectors)
         values["accepted"] = set(post.getlist("accept"))
         values["ticked_lines"] = set(map(parse_number, post.getlist("setting")))
         values["teams"] = {name.removeprefix("team:"): post[name] for name in post if name.startswith("team:")}
@@ -563,7 +565,9 @@ def summarize_missing(findings: Iterable[Finding], severity: Severity) -> list[S
             grouped[finding.section].append(finding.message)
     return [
         SectionSummary(
-            labels.format_field(section) or "The whole", len(messages), tuple(dict.fromkeys(messages))[:MAX_ITEMS]
+            labels.format_field(section) or "The whole",
+            len(messages),
+            tuple(shorten(list(dict.fromkeys(messages)), MAX_ITEMS, "findings")),
         )
         for section, messages in grouped.items()
     ]
@@ -577,7 +581,7 @@ def annotate_lines(
     for note in (*parsed.understood, *parsed.left_out):
         if note.file == file:
             notes[note.line].append(note)
-    return [(number, lines[number - 1][:1_000], notes[number][:MAX_ITEMS]) for number in numbers]
+    return [(number, lines[number - 1][:1_000], shorten(notes[number], MAX_ITEMS, "notes")) for number in numbers]
 
 
 def _find_system_slug(name: str) -> str:

@@ -40,7 +40,7 @@ from registry.services.catalog import entries
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
 from registry.support.names import derive_slug
 
-MAX_SYSTEMS = 500
+MAX_SUGGESTIONS = 500
 MAX_LENGTH_TO_FIX = 200_000
 """The maximum length, in characters, of an invalid file that is returned in the text box to be fixed there."""
 LINES_BEFORE = 12
@@ -295,7 +295,7 @@ def _render_page(
         "answers": answers,
         "formats": importers.IMPORTERS,
         "choices": import_preview.CHOICES,
-        "systems": System.objects.values_list("slug", "name")[:MAX_SYSTEMS],
+        "systems": System.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
     }
     if draft is not None:
         context |= {"integration": draft.integration, "revision": draft}
@@ -340,7 +340,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "new_systems": new_systems,
         "new_teams": new_teams,
         "may_add_teams": bool(new_teams) and permissions.may_manage_catalog(get_user(request)),
-        "teams": Team.objects.values_list("slug", "name")[:MAX_SYSTEMS],
+        "teams": Team.objects.values_list("slug", "name"),
         "operations": sum(group.count for group in preview.parsed.groups),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)

@@ -79,7 +79,9 @@ def paste(start: Start, text: str, names: Names) -> tuple[list[Node], list[str]]
     summary = f"Pasted {format_count(len(table.rows), 'row')}"
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
     rows = [items.children[index] for index in row_indexes]
-    return rows, [summary, *remarks[:MAX_REPORTED], *_describe_omissions(table, columns)]
+    if len(remarks) > MAX_REPORTED:
+        remarks[MAX_REPORTED:] = [f"And {len(remarks) - MAX_REPORTED:,} more, so check the other rows too."]
+    return rows, [summary, *remarks, *_describe_omissions(table, columns)]
 
 
 def _list_columns(start: Start) -> list[Column]:

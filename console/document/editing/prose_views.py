@@ -21,7 +21,7 @@ from registry.services.authoring import attachments, revisions
 from registry.services.validation import is_storable
 from registry.support.errors import DomainError
 
-MAX_NAMES = 8
+MAX_SUGGESTIONS = 8
 
 
 class PasteForm(ActionForm):
@@ -64,5 +64,5 @@ def suggest_people(request: PageRequest, slug: str) -> JsonResponse:
     people = people.filter(
         Q(username__istartswith=start) | Q(whole_name__istartswith=start) | Q(last_name__istartswith=start)
     )
-    people = people.order_by("first_name", "username")[:MAX_NAMES]
+    people = people.order_by("first_name", "username")[:MAX_SUGGESTIONS]
     return JsonResponse({"people": [{"username": person.username, "name": person.name} for person in people]})

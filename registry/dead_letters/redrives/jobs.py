@@ -23,6 +23,7 @@ from registry.services.audit import events
 from registry.services.background import queues
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.shortening import shorten
 
 TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000
@@ -307,7 +308,7 @@ def load_outlook(job: RedriveJob) -> Outlook:
     ends_at = awaited.filter(IS_TAKEN).aggregate(at=Max("read_at"))["at"]
     if ends_at:
         ends_at += timedelta(seconds=job.returns_within_seconds)
-    return Outlook(list(notes[:MAX_NOTES]), ends_at)
+    return Outlook(shorten(notes, MAX_NOTES, "reasons"), ends_at)
 
 
 PROGRESS_FILTERS = {

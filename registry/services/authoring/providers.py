@@ -14,6 +14,7 @@ from registry.design.record.findings import Problem
 from registry.design.record.topics import Topic
 from registry.models import IndexedContract, IndexedEvent, LivePeriod, Revision
 from registry.support.errors import Invalid
+from registry.support.shortening import shorten
 
 MAX_ON_PAGE = 100
 """The most versions that a page reads."""
@@ -64,7 +65,7 @@ def load_events(provider: str) -> dict[str, PublishedEvent]:
     """Return the events that the system publishes, by type."""
     rows = IndexedEvent.objects.live().filter(publisher_slug=provider)
     events: dict[str, PublishedEvent] = {}
-    for revision in _select_versions(rows)[:MAX_ON_PAGE]:
+    for revision in shorten(_select_versions(rows), MAX_ON_PAGE, "of the provider's events"):
         own_topics = [topic for topic in revision.record.topics if topic.name and topic.producer in (None, provider)]
         for event in revision.record.events:
             if event.published_by != provider or not event.type:

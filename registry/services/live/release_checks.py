@@ -35,7 +35,6 @@ from registry.telemetry.current import SDK, Reading
 
 State = Literal["passed", "failed", "not_checked"]
 HOUR = timedelta(hours=1)
-MAX_NAMED = 5
 DEFAULT_ERROR_PERCENT = 5
 
 
@@ -149,7 +148,7 @@ def _check_tests(integration: Integration, revision: Revision) -> Check:
     outcomes = dict(results.values_list("scenario", "outcome"))
     failed_titles = sorted(title for title, outcome in outcomes.items() if outcome == ScenarioResult.Outcome.FAILED)
     if failed_titles:
-        text = f"Failed tests of {revision.version}: {', '.join(failed_titles[:MAX_NAMED])}."
+        text = f"Failed tests of {revision.version}: {', '.join(failed_titles)}."
         return Check("tests", "failed", text, "Fix the service, or change the design record.")
     if doubt := pact_status.explain_doubt(integration, revision, outcomes):
         return Check("tests", "not_checked", f"Not known. {doubt}")
@@ -214,7 +213,7 @@ def _check_observed_use(integration: Integration) -> list[Check]:
 def _check_alerts(integration: Integration, environment: Environment) -> Check:
     alerts = Alert.objects.filter(integration=integration)
     firing = alerts.firing().filter(Q(environment=environment) | Q(environment__isnull=True))
-    names = list(dict.fromkeys(firing.values_list("name", flat=True)[:MAX_NAMED]))
+    names = list(dict.fromkeys(firing.values_list("name", flat=True)))
     if names:
         return Check("alerts", "failed", f"Firing alerts: {', '.join(names)}.", "Resolve them first.")
     if not alerts.exists():
@@ -227,7 +226,7 @@ def _check_synthetic_checks(integration: Integration, environment: Environment) 
     outcomes = dict(running.exclude(outcome="").values_list("contract", "outcome"))
     failed_contracts = [contract for contract, outcome in outcomes.items() if outcome == SyntheticCheck.Outcome.FAILED]
     if failed_contracts:
-        text = f"Failing checks in {environment.name}: {', '.join(sorted(failed_contracts)[:MAX_NAMED])}."
+        text = f"Failing checks in {environment.name}: {', '.join(sorted(failed_contracts))}."
         return Check("synthetic_checks", "failed", text, "See why on the integration's overview.")
     if not outcomes:
         return Check("synthetic_checks", "not_checked", f"No synthetic checks run in {environment.name}.")

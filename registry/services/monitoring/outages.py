@@ -28,6 +28,7 @@ from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
 from registry.services.monitoring import latest_calls
+from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading, is_failing_share
 
@@ -166,8 +167,9 @@ def list_troubled_callers() -> list[Caller]:
         reported_since=timezone.now() - SILENT_AFTER,
         failures=MIN_EVIDENCE,
         share=FAILING_SHARE,
-        limit=MAX_INTEGRATIONS,
+        limit=widen(MAX_INTEGRATIONS) + 1,
     )
+    suspects = shorten(suspects, MAX_INTEGRATIONS, "failing integrations")
     if not suspects:
         return []
     integrations = Integration.objects.filter(pk__in=[row.integration_id for row in suspects])

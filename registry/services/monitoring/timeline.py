@@ -4,11 +4,11 @@ import heapq
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
-from itertools import islice
 from operator import attrgetter
 from typing import Any
 
 from registry.models import Alert, Environment, Integration, RedriveJob, Release, SyntheticCheckOutage
+from registry.support.shortening import shorten, widen
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,10 +60,10 @@ def list_latest(
             environment_field: environment,
         }
         rows = rows.filter(**{name: value for name, value in filters.items() if value is not None})
-        for row in rows.order_by(f"-{time_field}", "-pk")[:limit]:
+        for row in rows.order_by(f"-{time_field}", "-pk")[: widen(limit) + 1]:
             yield TimelineEntry(
                 getattr(row, time_field), kind, attrgetter(environment_field.replace("__", "."))(row), row
             )
 
     merged = heapq.merge(*(iter_entries(*query) for query in queries), key=lambda entry: entry.at, reverse=True)
-    return list(islice(merged, limit))
+    return shorten(list(merged), limit, "events")

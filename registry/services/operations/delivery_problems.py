@@ -12,6 +12,7 @@ from django.utils.timesince import timesince
 from registry.models import Delivery, DeliveryAttempt, OutboxMessage, Person, Webhook
 from registry.services import outbox
 from registry.support.page_paths import build_path
+from registry.support.shortening import shorten
 
 OVERDUE_AFTER = timedelta(minutes=2)
 GIVEN_UP_LISTED_FOR = timedelta(days=1)
@@ -70,7 +71,11 @@ def _describe_waiting_mail() -> Iterator[Problem]:
 
 def _describe_refused_mail() -> Iterator[Problem]:
     errors_by_address = dict(OutboxMessage.objects.given_up().values_list("payload__to", "last_error"))
-    for person in Person.objects.filter(is_active=True, email__in=errors_by_address).order_by("pk")[:MAX_OF_KIND]:
+    for person in shorten(
+        Person.objects.filter(is_active=True, email__in=errors_by_address).order_by("pk"),
+        MAX_OF_KIND,
+        "failed deliveries",
+    ):
         error = _end_sentence(errors_by_address[person.email])
         text = f"E-mail to {person.name} ({person.email}) was not delivered. {error}"
         yield Problem(text, "Correct the address.", build_path("person", person.pk))
@@ -82,7 +87,9 @@ def _describe_webhooks() -> Iterator[Problem]:
     is_given_up = Q(state=Delivery.State.GIVEN_UP, next_attempt_at__gt=now - GIVEN_UP_LISTED_FOR)
     deliveries = Delivery.objects.filter(is_overdue | is_given_up, webhook__is_active=True)
     groups = deliveries.values_list("webhook", "webhook__name", "state").annotate(Count("id"), Min("created_at"))
-    for webhook_id, name, state, count, oldest_at in groups.order_by("webhook", "state")[:MAX_OF_KIND]:
+    for webhook_id, name, state, count, oldest_at in shorten(
+        groups.order_by("webhook", "state"), MAX_OF_KIND, "failed deliveries"
+    ):
         attempts = DeliveryAttempt.objects.filter(delivery__in=deliveries.filter(webhook=webhook_id, state=state))
         error = attempts.values_list("error", flat=True).last() or ""
         events = f"{count:,} event{pluralize(count)}"

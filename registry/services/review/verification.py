@@ -10,6 +10,7 @@ from registry.access import withholding
 from registry.design.record import documents
 from registry.models import Description, Release, Review, SignOff
 from registry.support import signing
+from registry.support.shortening import shorten
 
 MAX_SHOWN = 50
 _HASH = re.compile(r"[0-9a-f]{64}")
@@ -114,15 +115,17 @@ def verify(digest: str) -> Verification:
         .prefetch_related("sign_offs")
         .order_by("id")
     )
-    releases = (
+    releases = shorten(
         Release.objects.filter(content_hash=content_hash)
         .select_related("integration", "environment", "revision", "released_by")
-        .order_by("-id")[:MAX_SHOWN]
+        .order_by("-id"),
+        MAX_SHOWN,
+        "releases",
     )
     in_force_ids = _find_in_force_ids(releases)
     return Verification(
         content_hash,
-        tuple(_verify_review(review) for review in reviews[:MAX_SHOWN]),
+        tuple(_verify_review(review) for review in reviews),
         tuple(
             VerifiedRelease(release, tuple(_check_release(release)), release.pk in in_force_ids) for release in releases
         ),

@@ -32,7 +32,7 @@ def get_home_page(person: Person) -> Any:
 
 def count_inbox_rows(person: Person) -> dict[str, int]:
     context = get_home_page(person).context
-    return {name: len(context[name].rows) for name in ("to_sign", "to_answer", "changed", "drafts")}
+    return {name: len(context[name]) for name in ("to_sign", "to_answer", "changed", "drafts")}
 
 
 def visit_review(person: Person) -> None:
@@ -125,7 +125,7 @@ def test_requested_changes_are_one_row_with_their_comments_and_notices(
     [row] = context["tasks"]
     assert row.text.startswith("Changes were requested.")
     assert "Cora Cole: Why?" in row.text
-    assert (context["drafts"].rows, context["submitted"].rows) == ((), ())
+    assert (context["drafts"], context["submitted"]) == ([], [])
 
 
 @pytest.mark.slow
@@ -170,8 +170,9 @@ def test_inbox_is_truncated_with_a_constant_query_count(review: Review, ann: Per
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
         with limit:
             page = client.get("/")
-    assert "The 20 oldest of each kind are shown." in text(page)
-    assert len(page.context["to_answer"].rows) == 20
+    assert "Not all tasks are shown. Show more" in text(page)
+    assert len(page.context["to_answer"]) == 20
+    assert len(client.get("/?more=200").context["to_answer"]) == 21
 
 
 def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> None:
@@ -223,7 +224,7 @@ def test_signers_see_the_author_and_author_sees_signature_count(review, sign, an
     sign(review, "author", "platform")
     [task] = get_home_page(cora).context["tasks"]
     assert ann.name in task.text
-    [waiting] = get_home_page(ann).context["submitted"].rows
+    [waiting] = get_home_page(ann).context["submitted"]
     assert (waiting.slug, waiting.version, waiting.signed, waiting.required) == ("orders-to-payments", "0.1", 2, 5)
 
 

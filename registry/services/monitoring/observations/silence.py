@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 
+from registry.design.diff.consequence import format_names
 from registry.formats.monitoring.telemetry import BY_NAME, Source
 from registry.models import TelemetryServer
 from registry.services.monitoring.observations.designs import Design, parse_url
@@ -13,7 +14,6 @@ from registry.telemetry.names import parse_address
 
 PROTOCOLS = {"rest": "http", "graphql": "http", "soap": "http", "grpc": "grpc"}
 """What the sources call the protocols of contracts."""
-MAX_NAMED = 3
 _GATEWAY = re.compile("gateway|proxy|egress|ingress|envoy|kong|nginx|traefik|apigee|apim|waypoint")
 
 
@@ -73,7 +73,7 @@ class Silence:
                 return f"Only sampled traces of {consumer} are read, and they may miss rare calls."
             return "The telemetry may not cover its protocol, or its provider."
         if names := self._list_possible_aliases(consumer, provider, traffic):
-            return f"Its calls may be among those of names that match no system: {', '.join(names[:MAX_NAMED])}."
+            return f"Its calls may be among those of names that match no system: {format_names(names)}."
         since = traffic.quiet_since if traffic else max(min(watched_since), design.approved_at or self.cutoff)
         if max(since, server.complete_since) > self.cutoff:
             return "No calls so far, but it hasn't been watched for the set time yet."

@@ -140,13 +140,13 @@ def test_inbox_lists_drafts_that_a_person_started_or_edited(
 ) -> None:
     ada.groups.add(landscape.get_group("lead-architects"))
     with QueryLimit(1):
-        assert [row.version for row in inbox.list_drafts(ann, limit=9)] == ["0.1"]
-    assert inbox.list_drafts(ada, limit=9) == []
+        assert [row.version for row in inbox.select_drafts(ann)] == ["0.1"]
+    assert list(inbox.select_drafts(ada)) == []
     draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
-    assert [row.slug for row in inbox.list_drafts(ada, limit=9)] == [draft.integration.slug]
-    assert inbox.list_drafts(mallory, limit=9) == []
+    assert [row.slug for row in inbox.select_drafts(ada)] == [draft.integration.slug]
+    assert list(inbox.select_drafts(mallory)) == []
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
-    assert inbox.list_drafts(ann, limit=9) == []
+    assert list(inbox.select_drafts(ann)) == []
 
 
 def test_audit_log_is_filtered(integration: Integration, ann: Person) -> None:

@@ -8,6 +8,7 @@ from model_bakery import baker
 from registry.models import Alert, Integration, Person, SyntheticCheckOutage
 from registry.services.live import overrides
 from registry.services.monitoring import synthetic_checks, timeline
+from registry.support import shortening
 from tests.landscape import Catalog
 
 
@@ -25,6 +26,8 @@ def test_releases_overrides_alerts_and_outages_are_in_order(
     assert [entry.kind for entry in entries] == ["outage", "alert", "release", "release"]
     assert [entry.row.kind for entry in entries[2:]] == ["overridden", "approval"]
     assert {entry.environment for entry in entries} == {production}
-    assert [entry.kind for entry in timeline.list_latest(approved, limit=2)] == ["outage", "alert"]
+    with shortening.collect(None) as omissions:
+        assert [entry.kind for entry in timeline.list_latest(approved, limit=2)] == ["outage", "alert"]
+    assert omissions.nouns == {"events"}
     earlier = timeline.list_latest(approved, environment=production, until=timezone.now() + timedelta(minutes=1))
     assert [entry.kind for entry in earlier] == ["release", "release"]
