@@ -1,5 +1,7 @@
 """Results of comparing all integrations."""
 
+from django.contrib.postgres.fields import ArrayField
+from django.contrib.postgres.indexes import GinIndex
 from django.db import models
 from django.db.models import Q
 
@@ -42,6 +44,10 @@ class SurveyFinding(models.Model):
     message = models.TextField()
     fix = models.TextField(db_column="mend")
     elsewhere = models.JSONField(default=list)
+    cause = models.TextField(default="", db_default="")
+    """The system, topic or event by which the findings of a rule are grouped."""
+    involved_slugs = ArrayField(models.TextField(), null=True)
+    """Of all its integrations. `elsewhere` has only the first few."""
 
     objects = SurveyFindingQuerySet.as_manager()
 
@@ -55,6 +61,7 @@ class SurveyFinding(models.Model):
         indexes = (
             models.Index(fields=("code", "id"), name="survey_finding_by_rule"),
             models.Index(fields=("severity", "id"), name="survey_finding_by_severity"),
+            GinIndex(fields=("involved_slugs",), name="survey_finding_by_involved"),
         )
 
     @property

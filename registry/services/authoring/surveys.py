@@ -86,6 +86,8 @@ def _build_rows(new_survey: Survey, findings: Iterable[CrossFinding]) -> Iterato
             message=finding.message,
             fix=finding.fix,
             elsewhere=[asdict(other) for other in finding.others],
+            cause=entry.cause,
+            involved_slugs=entry.involved_slugs,
         )
 
 

@@ -31,6 +31,8 @@ class CrossFinding:
     version: str
     state: str
     finding: Finding
+    cause: str
+    involved_slugs: list[str]
 
 
 def survey(all_facts: Iterable[Facts]) -> list[CrossFinding]:
@@ -43,7 +45,14 @@ def survey(all_facts: Iterable[Facts]) -> list[CrossFinding]:
             if rule.code not in MIRRORS:
                 remarks += [(rule, remark, facts) for remark in rule.check(landscape, facts)]
     findings = [
-        CrossFinding(facts.owner.slug, facts.owner.version, facts.owner.state, _build_finding(rule, remark, facts))
+        CrossFinding(
+            facts.owner.slug,
+            facts.owner.version,
+            facts.owner.state,
+            _build_finding(rule, remark, facts),
+            cause=remark.cause or remark.subject,
+            involved_slugs=sorted({fact.owner.slug for fact in remark.about}),
+        )
         for rule, remark, facts in _deduplicate(remarks)
     ]
     severities = list(Severity)

@@ -68,6 +68,7 @@ def _build_retries_remark(call: Call, environment: str, worst: WorstChain, *, is
         f"Retry in only one place of a chain. Without retries here, {worst.product // attempts:,} calls reach {last}.",
         worst.calls,
         format_route(worst.calls),
+        cause=last,
     )
 
 
@@ -97,6 +98,7 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
                 f"Raise the timeout above {format_ms(duration_ms)}, or shorten the calls of {slow_call.owner.slug}.",
                 chain,
                 format_route(chain),
+                cause=slow_call.consumer,
             )
 
 
@@ -195,6 +197,7 @@ def check_critical_on_low(landscape: Landscape, facts: Facts) -> Iterator[Remark
             chain,
             format_route(chain),
             severity=_rate_gap(facts.owner.criticality, weak.criticality),
+            cause=chain[-1].provider,
         )
 
 
@@ -335,6 +338,7 @@ def check_topic_differs(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
                 "Check the topic on the broker and correct the wrong record.",
                 (topic, *(other_topic for topics in differing.values() for other_topic in topics)),
                 f"{topic.name} {name}",
+                cause=topic.name,
             )
 
 

@@ -5,10 +5,10 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Self
 
+from ...quantities.plurals import join_words
 from ...record.base import Part
 from ...record.findings import Severity
 from ..base import RULES, Rule, add, extract_help
-from ..calls.retry import join_with_and
 from .chains import Chain, Network
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic
 
@@ -55,6 +55,8 @@ class Remark:
     subject: str
     """Of several remarks on one subject, only the one that involves the most facts is reported."""
     severity: Severity | None = None
+    cause: str = ""
+    """The system, topic or event that remarks with one cause share, if it isn't the subject."""
 
 
 CrossCheck = Callable[[Landscape, Facts], Iterator[Remark]]
@@ -89,5 +91,5 @@ def format_owners(facts: Iterable[Fact]) -> str:
     slugs = list(dict.fromkeys(fact.owner.slug for fact in facts))
     rest = len(slugs) - MAX_NAMED
     if rest <= 0:
-        return join_with_and(slugs)
-    return join_with_and([*slugs[:MAX_NAMED], f"{rest} {'other' if rest == 1 else 'others'}"])
+        return join_words(slugs)
+    return join_words([*slugs[:MAX_NAMED], f"{rest} {'other' if rest == 1 else 'others'}"])
