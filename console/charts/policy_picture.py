@@ -4,13 +4,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from registry.design.diff.matching import match
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations
 from registry.design.record.policy import OperationPolicy, Policy, Retry
-from registry.design.rules.calls.retry import join_with_and
 from registry.support.shortening import shorten
 
 MAX_PICTURES = 6
@@ -109,8 +108,8 @@ def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
         return [_Calls(name, contract.policy, not unsafe_methods, contract.expected_requests_per_minute)]
     safe_methods = [method for method in methods if method not in unsafe_methods]
     return [
-        _Calls(join_with_and(safe_methods), contract.policy, is_repeatable=True),
-        _Calls(join_with_and(unsafe_methods), contract.policy, is_repeatable=False),
+        _Calls(join_words(safe_methods), contract.policy, is_repeatable=True),
+        _Calls(join_words(unsafe_methods), contract.policy, is_repeatable=False),
     ]
 
 

@@ -4,9 +4,9 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ..quantities.plurals import join_words
 from ..record.findings import Finding, Repair
 from .base import RULES
-from .calls.retry import join_with_and
 
 MIN_EQUAL_FINDINGS = 5
 MAX_NAMED_SUBJECTS = 30
@@ -39,7 +39,7 @@ def _merge(group: list[Finding]) -> Finding:
         further_subjects[MAX_NAMED_SUBJECTS:] = [f"{len(further_subjects) - MAX_NAMED_SUBJECTS:,} more"]
     message = group[0].message
     if further_subjects:
-        message += f" The same goes for {join_with_and(further_subjects)}."
+        message += f" The same goes for {join_words(further_subjects)}."
     if further_paths:
         message += f" This concerns {len(further_paths) + 1:,} places."
     return replace(group[0], message=message, further_paths=tuple(further_paths), repair=_merge_repairs(group))

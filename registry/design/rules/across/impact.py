@@ -3,10 +3,9 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ...quantities.plurals import format_count
+from ...quantities.plurals import format_count, join_words
 from ...record.durations import format_ms
 from ...record.findings import MAX_OTHERS, RelatedPlace
-from ..calls.retry import join_with_and
 from .chains import LIMITLESS, Network, WorstChain
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
 from .landscape import Landscape, format_owners, format_route
@@ -178,7 +177,7 @@ def _describe_topic_change(old: Topic | None, new: Topic | None) -> str:
     if not changed:
         return ""
     verb = "changes" if len(changed) == 1 else "change"
-    return f"its {join_with_and(changed)} {verb} here"
+    return f"its {join_words(changed)} {verb} here"
 
 
 def _assess_events(before: Iterable[Event], after: Iterable[Event], elsewhere: Iterable[Event]) -> Iterator[Impact]:

@@ -5,6 +5,7 @@ from decimal import Decimal
 
 from registry.design.quantities.plurals import format_count
 
+from ...quantities.plurals import join_words
 from ...record import labels
 from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
 from ...record.durations import format_ms, format_waits
@@ -22,12 +23,6 @@ RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)
 
 def _format_retry_count(retry: Retry) -> str:
     return "once" if retry.max_retries == 1 else f"up to {retry.max_retries} times"
-
-
-def join_with_and(values: object) -> str:
-    """`a, b and c`."""
-    *leading, last = map(str, values) if isinstance(values, list | tuple) else [str(values)]
-    return f"{', '.join(leading)} and {last}" if leading else last
 
 
 @rule("retry-delays-count", Severity.ERROR, "Fewer delays than retries", on=Retry)
@@ -171,7 +166,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     if not may_repeat_completed_call(scope.part):
         return
     writes = _list_writes(contract)
-    repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(scope.part)}"
+    repetition = f"{join_words(writes or ['The call'])} is retried {_format_retry_count(scope.part)}"
     if contract.idempotent is False and (writes or contract.protocol in ("grpc", "graphql")):
         fix = "Make the provider support an idempotency key, or set max retries to 0."
         repair = set_value("Turn retries off", "max_retries", 0)
@@ -268,7 +263,7 @@ def check_fail_fast(scope: Scope[Retry]) -> RuleResults:
         and row.action == "fail_fast"
     ]
     if statuses and scope.part.max_retries != 0:
-        message = f"Calls that get {join_with_and(statuses)} are retried until the breaker opens."
+        message = f"Calls that get {join_words(statuses)} are retried until the breaker opens."
         yield "retry_on_statuses", message, "Ignore this if it is intended, or remove them from the list."
 
 

@@ -4,6 +4,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 
+from ...quantities.plurals import join_words
 from ...record import DesignRecord, labels, pointers
 from ...record.base import Part, format_duration, to_seconds
 from ...record.contracts import ASK_FOR_RETRY, HTTP, Authentication, BaseUrl, Contract, ErrorRow, Operation
@@ -13,7 +14,6 @@ from ...record.findings import Repair, Severity
 from ...record.repeats import UNSAFE_METHODS
 from ...record.testing import Pact
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
-from ..calls.retry import join_with_and
 from ..completeness import CRITICALITIES
 from ..repairs import set_value
 from ..standard_rows import is_standard_refresh
@@ -130,7 +130,7 @@ def check_idempotency_header(scope: Scope[Contract]) -> MergedResults:
     names = list(dict.fromkeys(_iter_idempotency_headers(scope.part)))
     if header is None:
         if names:
-            message = f"An operation sends {join_with_and(names)}, but the contract names no idempotency header."
+            message = f"An operation sends {join_words(names)}, but the contract names no idempotency header."
             repair = set_value(f"Use {names[0]}", path, names[0])
             yield "idempotency-header-unstated", path, message, f"State {names[0]}.", repair
         return
@@ -304,7 +304,7 @@ def check_settings_undistinguished(scope: Scope[Contract]) -> RuleResults:
     environments = [base_url.environment for base_url in scope.part.base_urls if base_url.environment]
     is_important = (scope.contract.criticality or scope.record.overview.criticality) in ("critical", "high")
     if scope.requires_details and is_important and len(environments) > 1 and not scope.part.policy.environments:
-        message = f"{join_with_and(environments)} have the same limits and timeouts."
+        message = f"{join_words(environments)} have the same limits and timeouts."
         yield "policy.environments", message, "State the differences, or ignore this if there are none."
 
 
@@ -322,7 +322,7 @@ def check_error_rows_overlap(scope: Scope[Contract]) -> RuleResults:
     for status in range(100, 600) if len(ranges) > 1 else ():
         rows = [row for row in ranges if row.covers(status)]
         if str(status) not in exact and len({row.action for row in rows}) > 1:
-            names = join_with_and([row.status for row in rows])
+            names = join_words([row.status for row in rows])
             yield "errors", f"The rows {names} all cover {status}, but differ.", f"Give {status} a row of its own."
             return
 
@@ -391,7 +391,7 @@ def check_errors_uncovered(scope: Scope[Contract]) -> RuleResults:
         return
     missing = [status for status in EXPECTED_ERRORS if scope.part.find_error_row(status) is None]
     if missing:
-        yield "errors", f"Not covered: {join_with_and(missing)}.", "Add rows for them."
+        yield "errors", f"Not covered: {join_words(missing)}.", "Add rows for them."
 
 
 @rule("error-codes-foreign", Severity.WARNING, "Statuses of another protocol", on=Contract)
@@ -409,7 +409,7 @@ def check_error_codes_foreign(scope: Scope[Contract]) -> RuleResults:
     foreign = [row.status for row in scope.part.errors if row.status and row.status[0].isdigit() == is_grpc]
     if foreign:
         fix = "Write codes such as UNAVAILABLE." if is_grpc else "Write statuses such as 503."
-        yield "errors", f"{join_with_and(foreign)} does not occur with {scope.part.protocol}.", fix
+        yield "errors", f"{join_words(foreign)} does not occur with {scope.part.protocol}.", fix
 
 
 @rule("path-form", Severity.ERROR, "Not a path", on=Operation)
@@ -487,4 +487,4 @@ def check_response_is_failure(scope: Scope[Operation]) -> RuleResults:
         response.status for response in scope.part.responses if response.status is not None and response.status >= 400
     ]
     if failures:
-        yield "responses", f"{join_with_and(failures)} is not a success status.", "Move it to the error responses."
+        yield "responses", f"{join_words(failures)} is not a success status.", "Move it to the error responses."
