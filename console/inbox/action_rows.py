@@ -33,6 +33,12 @@ class ActionRow:
     is_new: bool = False
     begins_at_top: bool = False
     """Whether the work begins at the top of its page, and not at a thread."""
+    integration_slug: str = ""
+    team_slug: str = ""
+    system_slugs: frozenset[str] = frozenset()
+    """These three say whom it concerns, if `url` isn't a page of an integration."""
+    aside: str = ""
+    """What an older live version makes of the finding."""
 
     @property
     def is_outage(self) -> bool:

@@ -16,10 +16,11 @@ from console.forms.numbers import parse_number
 from console.inbox import upkeep_tasks
 from console.inbox.action_rows import ActionRow
 from console.lists.listings import clean_param, read_cursor
-from console.problems import coverage, outage_cards, own_state, rows
+from console.problems import causes, coverage, outage_cards, own_state, ownership, rows
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
+from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Severity
 from registry.design.record.overview import Criticality
 from registry.design.rules import RULES
@@ -41,6 +42,7 @@ from registry.models import (
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.live import troubles
 from registry.services.monitoring import outages
+from registry.support.shortening import shorten, widen
 from registry.telemetry.names import is_nameless
 
 MAX_OF_SOURCE = 10
@@ -48,6 +50,7 @@ MAX_OF_SOURCE = 10
 PAGE_SIZE = 50
 MAX_ALERTS = 200
 MAX_TEAMS = 500
+MAX_CAUSE_LENGTH = 300
 State = Observation.State
 
 
@@ -56,6 +59,8 @@ class Results:
     rows: list[ActionRow]
     has_more: bool
     page: Page[Any] | None = None
+    count: int = 0
+    """Set if a row stands for several problems."""
 
 
 class Sources:
@@ -64,9 +69,19 @@ class Sources:
     def __init__(self, request: PageRequest, *, is_overall: bool) -> None:
         self.by = get_user(request)
         self.is_overall = is_overall
-        self.size = MAX_OF_SOURCE if is_overall else PAGE_SIZE
+        self.size = MAX_OF_SOURCE if is_overall else widen(PAGE_SIZE)
         self.cursor = read_cursor(request.GET)
         self.filters = {name: clean_param(request.GET.get(name, "")) for name in ("rule", "severity", "environment")}
+        self.filters["cause"] = clean_param(request.GET.get("cause", ""), MAX_CAUSE_LENGTH)
+        self.team_slug = clean_param(request.GET.get("team", ""))
+
+    @cached_property
+    def may_manage(self) -> bool:
+        return permissions.may_manage_catalog(self.by)
+
+    @cached_property
+    def own(self) -> ownership.Ownership:
+        return ownership.load(self.by, self.team_slug)
 
     @cached_property
     def callers(self) -> list[outages.Caller]:
@@ -77,7 +92,7 @@ class Sources:
         return outages.group_by_provider(self.callers)
 
     def read_own_state(self) -> Results:
-        return self._cut(own_state.describe_problems() if permissions.may_manage_catalog(self.by) else ())
+        return self._cut(own_state.describe_problems() if self.may_manage else ())
 
     def read_outages(self) -> Results:
         """Outages that last are cards, not rows."""
@@ -95,8 +110,9 @@ class Sources:
             )
             alerts = alerts.exclude(Q(*places, _connector=Q.OR), name__in=FAILING_CALL_ALERTS)
         is_minor = ~Q(severity__in=rows.URGENT_SEVERITIES)
+        ordered = alerts.alias(is_minor=is_minor).order_by("is_minor", "started_at")
         distinct: dict[tuple[int, int | None, str], Alert] = {}
-        for alert in alerts.alias(is_minor=is_minor).order_by("is_minor", "started_at")[:MAX_ALERTS]:
+        for alert in shorten(ordered, MAX_ALERTS, "alerts"):
             about = "calls" if alert.name in FAILING_CALL_ALERTS else alert.name
             distinct.setdefault((alert.integration_id, alert.environment_id, about), alert)
         listed = list(distinct.values())
@@ -106,7 +122,11 @@ class Sources:
         return [caller for caller in self.callers if caller.reading.is_failing]
 
     def read_dead_letters(self) -> Results:
-        unread = DeadLetterSource.objects.active().exclude(trouble="").select_related("broker__environment")
+        unread = (
+            DeadLetterSource.objects.active()
+            .exclude(trouble="")
+            .select_related("broker__environment", "integration", "team")
+        )
         waiting = waiting_sources.list_longest_waiting(self.by, limit=self.size + 1)
         unread_rows = rows.describe_unread_sources(unread.order_by("pk")[: self.size + 1])
         return self._cut([*unread_rows, *rows.describe_dead_letters(waiting)])
@@ -116,7 +136,7 @@ class Sources:
         return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", rows.describe_overrides)
 
     def read_instances(self) -> Results:
-        lags = rows.describe_lags(troubles.list_lags(limit=PAGE_SIZE + 1))
+        lags = rows.describe_lags(troubles.list_lags(limit=widen(PAGE_SIZE) + 1))
         return self._cut([*lags, *rows.describe_silent_places(troubles.list_silent_places(limit=self.size + 1))])
 
     def read_differences(self) -> Results:
@@ -139,8 +159,13 @@ class Sources:
         return self._page(self.select_observations(State.UNDESIGNED), "-calls_per_minute", describe)
 
     def read_findings(self) -> Results:
+        if self.is_overall:
+            cause_rows, count = causes.list_rows(self.own)
+            return Results(cause_rows, has_more=False, count=count)
         findings = SurveyFinding.objects.listing(rule=self.filters["rule"], severity=self.filters["severity"])
-        return self._page(findings, "id", rows.describe_findings)
+        if cause := self.filters["cause"]:
+            findings = findings.filter(cause=cause)
+        return self._page(findings, "id", lambda page: rows.describe_findings(page, names_rule=not cause))
 
     def read_reviews(self) -> Results:
         return self._page(upkeep_tasks.select_stuck_reviews(), "id", upkeep_tasks.describe_stuck_reviews)
@@ -160,11 +185,17 @@ class Sources:
         return entries.filter(environment__slug=environment) if environment else entries
 
     def _cut(self, all_rows: Iterable[ActionRow]) -> Results:
-        listed = list(all_rows)
+        if not self.is_overall:
+            return Results(shorten(list(all_rows), PAGE_SIZE, "problems"), has_more=False)
+        listed = sorted(all_rows, key=lambda row: (not row.is_outage, not self.own.includes(row)))
         return Results(listed[: self.size], len(listed) > self.size)
 
     def _page(self, queryset: QuerySet[Any], order: str, describe: Callable[[Any], Iterable[ActionRow]]) -> Results:
         page = paginate(queryset, order=order, cursor=self.cursor, size=self.size)
+        if self.is_overall and page.next and self.own.teams:
+            own_rows = list(queryset.filter(self.own.build_condition(queryset.model)).order_by(order)[: self.size])
+            first_rows = list(dict.fromkeys([*own_rows, *page.rows]))[: self.size]
+            return Results(list(describe(first_rows)), has_more=True)
         return Results(list(describe(page.rows)), bool(page.next), page)
 
 
@@ -197,46 +228,50 @@ def problems(request: PageRequest) -> HttpResponse:
     source = request.GET.get("source", "")
     if source == "registry":
         return redirect("self-check")
-    lists = SOURCES | SIDE_LISTS
-    context = _build_source_context(request, source) if source in lists else _build_overall_context(request)
+    sources = Sources(request, is_overall=source not in SOURCES | SIDE_LISTS)
+    context = _build_overall_context(sources) if sources.is_overall else _build_source_context(request, sources, source)
     if request.htmx.target == "board":
         return render(request, "console/problems/rows.html", context)
     by = get_user(request)
     environments = list(Environment.objects.select_related("telemetry_server"))
     context |= {
         "environments": environments if source in ("differences", "undesigned", "not-observed") else [],
-        "may_connect": permissions.may_manage_catalog(by),
+        "may_connect": sources.may_manage,
         **coverage.describe(environments, by=by),
-        **(_build_finding_menus() if source == "findings" else {}),
+        **(_build_finding_menus() if source == "findings" and not context["filters"]["cause"] else {}),
     }
     return render(request, "console/problems/page.html", context)
 
 
-def _build_overall_context(request: PageRequest) -> dict[str, Any]:
-    sources = Sources(request, is_overall=True)
+def _build_overall_context(sources: Sources) -> dict[str, Any]:
     results = {name: read(sources) for name, (_, read) in SOURCES.items()}
     all_rows = [row for own in results.values() for row in own.rows]
+    minor_rows = sorted((row for row in all_rows if not row.is_outage), key=lambda row: row.urgency)
     return {
         "source": "",
         "cards": outage_cards.build_cards(sources.all_outages, by=sources.by),
         "are_cards_cut": len({caller.integration for caller in sources.list_failing()}) >= outages.MAX_INTEGRATIONS,
         "urgent_rows": [row for row in all_rows if row.is_outage],
-        "rows": sorted((row for row in all_rows if not row.is_outage), key=lambda row: row.urgency),
+        "rows": minor_rows,
+        "own_teams": join_words(sources.own.teams.values()),
+        "own_rows": [row for row in minor_rows if sources.own.includes(row)],
+        "other_rows": [row for row in minor_rows if not sources.own.includes(row)],
         "filters_with_counts": [(name, SOURCES[name][0], own) for name, own in results.items() if own.rows],
     }
 
 
-def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
-    sources = Sources(request, is_overall=False)
+def _build_source_context(request: PageRequest, sources: Sources, source: str) -> dict[str, Any]:
     label, read = (SOURCES | SIDE_LISTS)[source]
     results = read(sources)
+    if source == "findings" and (cause := sources.filters["cause"]):
+        names = dict(System.objects.filter(slug=cause).values_list("slug", "name"))
+        label = causes.build_title(sources.filters["rule"], cause, names) or label
     return {
         "source": source,
         "source_label": label,
         "cards": outage_cards.build_cards(sources.all_outages, by=sources.by) if source == "outages" else [],
         "rows": results.rows,
         "page": results.page,
-        "is_cut": results.has_more and results.page is None,
         "filters": sources.filters,
         "is_filtered": any(sources.filters.values()),
         "may_decide": source == "undesigned" and permissions.may_edit_observations(sources.by),

@@ -10,8 +10,10 @@ from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRo
 from console.problems import outage_cards
 from console.templatetags.formatting import anchor, describe_instances
 from registry.dead_letters import waiting_sources
+from registry.design.quantities.plurals import join_words
 from registry.design.rules import RULES
 from registry.models import Alert, DeadLetterSource, Observation, Override, SurveyFinding
+from registry.services.authoring import older_versions
 from registry.services.live import troubles
 from registry.services.monitoring.outages import Caller, Outage
 from registry.telemetry.current import Doubt
@@ -38,6 +40,7 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
             " ".join(figures if outage.is_over else [outage.cause, *figures]),
             outage_cards.build_url("integration", outage.callers[0]),
             "Show",
+            system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),
         )
 
 
@@ -50,7 +53,7 @@ def describe_doubts(callers: Iterable[Caller]) -> Iterator[ActionRow]:
             groups[caller.consumer.slug, caller.environment.pk, reading.doubt].append(caller)
     for group in groups.values():
         first = group[0]
-        providers = ", ".join(sorted({caller.provider.name for caller in group}))
+        providers = join_words(sorted({caller.provider.name for caller in group}))
         yield ActionRow(
             DUE,
             first.reading.ends_at if first.reading.ends_s else None,
@@ -96,6 +99,8 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
             f"{count} open in {source.place}",
             reverse("source", args=[source.pk]),
             "Investigate",
+            integration_slug=source.integration.slug if source.integration else "",
+            team_slug=source.team.slug if source.team else "",
         )
 
 
@@ -111,6 +116,8 @@ def describe_unread_sources(sources: Iterable[DeadLetterSource]) -> Iterator[Act
             source.trouble,
             reverse("source", args=[source.pk]),
             "Investigate",
+            integration_slug=source.integration.slug if source.integration else "",
+            team_slug=source.team.slug if source.team else "",
         )
 
 
@@ -188,6 +195,7 @@ def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[
             reverse("observed-calls", query=entry.query)
             if entry.consumer
             else reverse("integration", args=[slug], fragment="observed"),
+            integration_slug=slug,
             **action,
         )
 
@@ -206,22 +214,25 @@ def describe_undesigned(entries: Iterable[Observation], *, names: dict[str, str]
             f"{entry.calls_per_minute:,.0f} calls a minute. {entry.observed}",
             reverse("problems", query={"source": "undesigned"}),
             "Show" if entry.draft_slug else "Decide",
+            system_slugs=frozenset((entry.consumer, entry.provider)),
         )
 
 
-def describe_findings(findings: Iterable[SurveyFinding]) -> Iterator[ActionRow]:
+def describe_findings(findings: Iterable[SurveyFinding], *, names_rule: bool) -> Iterator[ActionRow]:
     for finding in findings:
         title = RULES[finding.code].title if finding.code in RULES else finding.code
         query = {"revision": finding.version}
+        message, *older = finding.message.split(f" {older_versions.LEAD_IN} ")
         yield ActionRow(
             NEWS if finding.severity == "hint" else DISCUSSION,
             None,
             "",
             finding.severity,
-            f"{title}: {finding.integration.name}",
+            f"{title}: {finding.integration.name}" if names_rule else finding.integration.name,
             finding.severity,
-            f"{finding.message} {finding.fix}",
+            f"{message} {finding.fix}",
             reverse("design", args=[finding.integration.slug], query=query, fragment=anchor(finding.path)),
             "Show",
             finding=finding,
+            aside=" ".join(older),
         )

@@ -32,5 +32,7 @@ def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
     sources: Any = candidates.annotate(since=select_open_since(), is_mine=Exists(parties) | is_of_team)
     sources = sources.filter(since__isnull=False)
     sources = sources.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
-    sources = sources.only("place", "integration__name", "team__name", "broker__environment__name")
+    sources = sources.only(
+        "place", "integration__name", "integration__slug", "team__name", "team__slug", "broker__environment__name"
+    )
     return list(sources.order_by("-is_mine", "since", "pk")[:limit])

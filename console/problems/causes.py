@@ -1,0 +1,75 @@
+"""One row for all findings that have one cause, such as the chains that end at one provider."""
+
+from collections import Counter, defaultdict
+from typing import Any
+
+from django.db.models import Count, Min, Q
+from django.urls import reverse
+
+from console.inbox.action_rows import DISCUSSION, NEWS, ActionRow
+from console.problems.ownership import Ownership
+from registry.design.quantities.plurals import format_count
+from registry.design.rules import RULES
+from registry.models import SurveyFinding, System
+from registry.support.shortening import shorten
+
+MAX_CAUSES = 4
+"""Of the reader's teams, and again of the others."""
+ABOUT_SYSTEMS = {
+    "chain-retries": "Retries multiply on the way to {}",
+    "chain-budget": "Callers time out before {} can answer",
+    "chain-circle": "Calls go in a circle through {}",
+    "critical-on-low": "Calls to {} are more critical than their record says",
+    "provider-oversubscribed": "Combined calls may exceed the limit of {}",
+}
+TITLES = ABOUT_SYSTEMS | {
+    "topic-differs": "Records disagree about {}",
+    "event-schema-differs": "Records have different schemas for {}",
+}
+
+
+def list_rows(own: Ownership) -> tuple[list[ActionRow], int]:
+    """Return the rows of the largest causes, warnings before hints, and the number of all findings."""
+    own_counts: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+    own_findings = SurveyFinding.objects.filter(involved_slugs__overlap=list(own.integrations))
+    for code, cause, slugs in own_findings.values_list("code", "cause", "involved_slugs") if own.integrations else ():
+        own_counts[code, cause].update(slug for slug in slugs or () if slug in own.integrations)
+    counted = SurveyFinding.objects.values("code", "cause").annotate(
+        size=Count("id"), warnings=Count("id", filter=~Q(severity="hint")), first_id=Min("id")
+    )
+    ordered: Any = counted.order_by("-warnings", "-size", "first_id")
+    groups = list(ordered.values_list("code", "cause", "size", "warnings", named=True))
+    shown = shorten([group for group in groups if (group.code, group.cause) in own_counts], MAX_CAUSES, "causes")
+    shown += shorten([group for group in groups if (group.code, group.cause) not in own_counts], MAX_CAUSES, "causes")
+    names = dict(System.objects.filter(slug__in=[group.cause for group in shown]).values_list("slug", "name"))
+    rows = []
+    for group in shown:
+        title = build_title(group.code, group.cause, names)
+        rows.append(_build_row(group, title, own_counts[group.code, group.cause], own))
+    return rows, sum(group.size for group in groups)
+
+
+def build_title(code: str, cause: str, system_names: dict[str, str]) -> str:
+    """Findings that an older release has stored have no cause until the next comparison."""
+    if not cause or code not in TITLES:
+        return RULES[code].title if code in RULES else code
+    return TITLES[code].format(system_names.get(cause, cause) if code in ABOUT_SYSTEMS else cause)
+
+
+def _build_row(group: Any, title: str, own_counts: Counter[str], own: Ownership) -> ActionRow:
+    query = {"source": "findings", "rule": group.code, "cause": group.cause}
+    first = min(own_counts, key=lambda slug: (slug not in own.consumed_slugs, -own_counts[slug], slug), default="")
+    return ActionRow(
+        DISCUSSION if group.warnings else NEWS,
+        None,
+        "",
+        "warning" if group.warnings else "hint",
+        title,
+        f"({format_count(group.size, 'finding' if group.warnings else 'suggestion')})",
+        first and f"Start with “{own.integrations[first]}”.",
+        reverse("problems", query=query),
+        "Open design" if first else "Show",
+        action_url=first
+        and reverse("design", args=[first], fragment="contracts" if group.code in ABOUT_SYSTEMS else None),
+        integration_slug=first,
+    )

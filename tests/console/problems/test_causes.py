@@ -1,0 +1,51 @@
+"""Problems has one row for each cause, and those of the reader's teams first."""
+
+import pytest
+
+from console.problems import causes
+from registry.design.rules.across.landscape import CROSS_RULES, MIRRORS
+from registry.models import SurveyFinding
+from registry.services.authoring import surveys
+from tests.console.browsing import browse, text
+from tests.console.catalog.test_neighborhoods import create_call
+
+BANK = "Retries multiply on the way to bank (2 findings)"
+PAYMENTS = "Retries multiply on the way to Payment Service (1 finding)"
+
+
+@pytest.fixture
+def chains(approved, ann):
+    for consumer, provider in (("app", "order-service"), ("a", "ledger"), ("b", "ledger"), ("ledger", "bank")):
+        create_call(consumer, provider, ann)
+    surveys.run()
+    SurveyFinding.objects.exclude(code="chain-retries").delete()
+
+
+def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
+    browser = browse(mallory)
+    page = browser.get("/problems/")
+    assert f"Findings 3 {BANK} Show {PAYMENTS}" in text(page)
+    findings = text(browser.get(page.context["rows"][0].url))
+    assert "a → ledger → bank" in findings and "b → ledger → bank" in findings
+    assert "Payment Service" not in findings
+
+
+def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(chains, paul, mallory):
+    for page in (browse(paul).get("/problems/"), browse(mallory).get("/problems/?team=payments")):
+        assert f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”." in text(page)
+        assert f"For others {BANK}" in text(page)
+
+
+def test_further_causes_are_one_click_away(chains, mallory, monkeypatch):
+    monkeypatch.setattr(causes, "MAX_CAUSES", 1)
+    assert f"{BANK} Show Not all causes are shown." in text(browse(mallory).get("/problems/"))
+    assert PAYMENTS in text(browse(mallory).get("/problems/?more=200"))
+
+
+def test_findings_of_an_older_release_are_grouped_by_rule(chains, paul):
+    SurveyFinding.objects.update(cause="", involved_slugs=None)
+    assert "Retries multiply along a call chain (3 findings)" in text(browse(paul).get("/problems/"))
+
+
+def test_each_rule_has_a_sentence_for_its_cause():
+    assert set(causes.TITLES) == {rule.code for rule in CROSS_RULES} - MIRRORS
