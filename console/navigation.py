@@ -53,7 +53,16 @@ ENTRIES = (
         "Systems",
         "systems",
         words="catalog services applications",
-        within=("/topics/", "/events/", "/lists/systems/", "/lists/topics/", "/lists/events/"),
+        within=(
+            "/teams/",
+            "/topics/",
+            "/events/",
+            "/data-flows/",
+            "/lists/teams/",
+            "/lists/systems/",
+            "/lists/topics/",
+            "/lists/events/",
+        ),
     ),
     Page("Problems", "problems", words="operations live settings instances releases board", within=("/observations/",)),
     Page("Dead letters", "dead-letters", words="messages causes dlq"),
@@ -63,16 +72,14 @@ AUDIT = Page(
     "Audit",
     "audit-log",
     words="log trail events history",
-    within=("/data-flows/", "/verify/", "/withheld/"),
+    within=("/verify/", "/withheld/"),
     is_open_to=_is_internal,
 )
-EXTERNAL_AUDIT = Page("Audit", "data-flows")
+EXTERNAL_AUDIT = Page("Audit", "verify-any")
 """External users can't read the log."""
 SETTINGS_PAGES = (
     Page("Organisation", "organisation", words="organization name logo", within=("/custom-fields/",)),
-    Page(
-        "People and teams", "people", words="users invite accounts", within=("/teams/", "/lists/teams/", "/reorganise/")
-    ),
+    Page("People and teams", "people", words="users invite accounts", within=("/reorganise/",)),
     Page("Environments", "environments", words="production staging"),
     Page(
         "Reviews and checks",

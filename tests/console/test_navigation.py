@@ -101,12 +101,14 @@ def test_settings_show_only_the_permitted_sections(db: None, kind: str, expected
     assert sections == expected | common
 
 
-def test_the_page_of_a_team_stays_in_the_settings(approved: Integration, ann: Person) -> None:
-    client = sign_in(ann)
-    response = client.get("/teams/payments/")
-    assert 'aria-current="true">Settings' in markup(response)
-    assert 'aria-current="true">People and teams' in read_side_list(response)
-    assert 'aria-label="Settings"' not in client.get(reverse("integration", args=[approved.slug])).text
+def test_teams_and_data_flows_are_found_from_the_catalog(approved: Integration, cora: Person) -> None:
+    client = sign_in(cora)
+    links = list_links(markup(client.get("/systems/")))
+    for url in ("/teams/", "/teams/checkout/", "/data-flows/"):
+        assert url in links
+        page = markup(client.get(url))
+        assert 'aria-current="true">Systems' in page
+        assert 'aria-label="Settings"' not in page
 
 
 @pytest.mark.parametrize(
