@@ -1,6 +1,7 @@
 """The map of all systems and their integrations, and what depends on a system."""
 
 from dataclasses import replace
+from itertools import chain
 from typing import Any, get_args
 
 from django.db.models import QuerySet
@@ -8,17 +9,21 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 from django.utils.safestring import mark_safe
 
-from console.catalog import appearances, landscape_health, landscape_selection
+from console.catalog import appearances, landscape_lines, landscape_selection, landscape_teams, neighborhoods
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
+from console.catalog.states import States, list_failing_callers
+from console.current_user import get_user
 from console.lists.list_pages import Menu
 from console.lists.listings import clean_param
 from console.requests import PageRequest
 from registry.design.record import labels
+from registry.design.record.base import is_slug
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.formats.exporters.landscape import LayoutError, LayoutTimeout, LineStatus, write_landscape_mermaid
-from registry.models import Environment, Integration, System, Team
+from registry.models import Environment, Integration, Person, System, Team
 from registry.models.landscape import MapFilters
+from registry.support.shortening import shorten
 
 MAX_LENGTH = 100
 MAX_CHOICES = 200
@@ -26,40 +31,60 @@ MAX_CHOICES = 200
 
 def landscape(request: PageRequest) -> HttpResponse:
     filters = _parse_filters(request)
-    system = _get_param(request, "system")
+    system = _parse_system(request)
     view = maps.build_view(filters, system)
+    is_drawn = view.is_drawn
     has_more_observed = False
     if not view.by_team and (view.focus or not system):
         graph, has_more_observed = add_observed_lines(view.graph, filters, system)
         view = replace(view, graph=graph)
     places = view.graph.places
-    rows = landscape_health.load_rows(view.graph, filters.environment)
     if "selected" in request.GET:
-        selection = landscape_selection.describe(view.graph, request.GET["selected"], rows)
+        selection = landscape_selection.describe(view.graph, request.GET["selected"], filters.environment)
         if selection is None:
             raise Http404
         return render(request, "console/catalog/landscape/selection.html", {"selection": selection})
-    statuses = {link.key: landscape_health.summarize_line(link, rows) for link in view.graph.links}
-    context = {
+    links = shorten(view.graph.links, maps.MAX_LISTED, "lines")
+    states = States(chain.from_iterable(link.versions for link in links), filters.environment)
+    statuses = {link.key: landscape_lines.summarize(view.graph, link, states) for link in links}
+    context: dict[str, Any] = {
         "map_view": view,
         "has_more_observed": has_more_observed,
         "has_observed": any(link.observed_load for link in view.graph.links),
         "system": system,
         "environment": filters.environment,
         "lines": [
-            (maps.build_line_id(link), link, places[link.start], places[link.end], statuses[link.key])
-            for link in view.graph.links
+            (maps.build_line_id(link), link, places[link.start], places[link.end], statuses[link.key]) for link in links
         ],
-        **(_draw(view, statuses) if places else {}),
+        "is_drawn": is_drawn,
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
         "menus": _build_menus(filters),
         "opens_menus": filters != MapFilters(),
         "is_filtered": filters != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
+    if not is_drawn:
+        context |= _summarize(view, filters, get_user(request))
+    elif places:
+        context |= _draw(view, statuses)
+        broken = [link for link in links if (status := statuses[link.key]) and status.level == "bad"]
+        context["failing"] = sorted({places[link.dependency[1]].title for link in broken})
     if system and not view.direct:
         context["inherited_urls"] = appearances.list_inherited_urls(system, filters.environment)
     return render(request, "console/catalog/landscape.html", context)
+
+
+def _summarize(view: maps.MapView, filters: MapFilters, by: Person) -> dict[str, Any]:
+    """Return what stands for a map that is too large to draw."""
+    callers = list_failing_callers(filters.environment)
+    if not view.by_team:
+        callers = [caller for caller in callers if caller.provider.slug in view.graph.places]
+    context: dict[str, Any] = {
+        "failing": sorted({caller.provider.name for caller in callers if caller.reading.is_broken})
+    }
+    if view.focus:
+        return context | {"around": neighborhoods.load_for_system(view.focus.key, filters), "title": view.focus.title}
+    return context | landscape_teams.build_context(filters, callers, by)
 
 
 def _draw(view: maps.MapView, statuses: dict[str, LineStatus | None]) -> dict[str, Any]:
@@ -73,8 +98,15 @@ def _draw(view: maps.MapView, statuses: dict[str, LineStatus | None]) -> dict[st
 
 
 def mermaid(request: PageRequest) -> HttpResponse:
-    """Download the same map as Mermaid text."""
-    text = write_landscape_mermaid(maps.build_view(_parse_filters(request), _get_param(request, "system")).graph)
+    """Download the map as Mermaid text. Comments say what it lacks."""
+    view = maps.build_exported_view(_parse_filters(request), _parse_system(request))
+    text = write_landscape_mermaid(view.graph)
+    if any(place.kind == "team" for place in view.graph.places.values()):
+        text += "%% Systems are grouped by team, without the lines inside a group. Filter the map to get systems.\n"
+    elif view.by_team and _parse_filters(request).select_versions().exists():
+        text += "%% Incomplete: there are too many systems. Filter the map to get them.\n"
+    if not view.is_complete:
+        text += "%% Incomplete: there are too many dependencies. Filter the map to get the others.\n"
     headers = {"Content-Disposition": 'attachment; filename="landscape.mmd"'}
     return HttpResponse(text, content_type="text/vnd.mermaid; charset=utf-8", headers=headers)
 
@@ -82,6 +114,15 @@ def mermaid(request: PageRequest) -> HttpResponse:
 def _parse_filters(request: PageRequest) -> MapFilters:
     names = ("team", "criticality", "type", "state", "environment")
     return MapFilters(only_production=False, **{name: _get_param(request, name) for name in names})
+
+
+def _parse_system(request: PageRequest) -> str:
+    """People also type a system's name instead of its slug."""
+    text = _get_param(request, "system")
+    if not text or is_slug(text):
+        return text
+    slugs = list(System.objects.filter(name__iexact=text).values_list("slug", flat=True))
+    return slugs[0] if len(slugs) == 1 else text
 
 
 def _get_param(request: PageRequest, name: str) -> str:
@@ -106,4 +147,4 @@ def _build_menus(filters: MapFilters) -> list[Menu]:
 
 
 def _list_choices(queryset: QuerySet[Any]) -> list[tuple[str, str]]:
-    return list(queryset.values_list("slug", "name")[:MAX_CHOICES])
+    return shorten(queryset.values_list("slug", "name"), MAX_CHOICES, "choices of the filters")

@@ -29,17 +29,22 @@ from registry.formats.exporters.landscape import (
     find_blast_radius,
     focus_on_team,
     render_landscape_svg,
-    select_nearest,
+    select_around,
 )
 from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
+from registry.support.shortening import shorten
 
 log = logging.getLogger(__name__)
 MAX_AGREEMENTS = 150
 MAX_TEAM_AGREEMENTS = 600
 MAX_PLACES = 90
 MAX_LINKS = 180
-MAX_AROUND = 45
+"""Above these four limits, the export has teams instead of systems."""
+MAX_DRAWN_LINKS = 30
+MAX_DRAWN_AROUND = 12
+"""More lines don't fit on a screen in legible letters. Around a system, its lists take part of the width."""
+MAX_LISTED = 150
 DAY_SECONDS = 86_400
 MINUTE_SECONDS = 60
 
@@ -60,6 +65,10 @@ class MapView:
     """The further systems that would depend on it if everything planned were live."""
 
     @property
+    def is_drawn(self) -> bool:
+        return not self.by_team and len(self.graph.links) <= (MAX_DRAWN_AROUND if self.focus else MAX_DRAWN_LINKS)
+
+    @property
     def direct(self) -> list[Reach]:
         return [reach for reach in self.dependents if reach.steps == 1]
 
@@ -69,7 +78,18 @@ class MapView:
 
 
 def build_view(filters: MapFilters, system: str) -> MapView:
-    """Return the map around a system, or else of all systems if it stays readable, or else of teams."""
+    """Return the map around a system, or else of all systems if they are few, or else of teams."""
+    if system:
+        return _build_view_around(system, filters)
+    if agreements := rows.list_agreements(filters, MAX_AGREEMENTS if filters.team else MAX_DRAWN_LINKS):
+        return MapView(_build_graph(agreements))
+    counts, names, is_complete = _count_team_uses(filters)
+    graph = build_teams_graph(shorten(counts, MAX_LISTED, "lines"), names)
+    return MapView(graph, is_complete=is_complete, by_team=bool(counts) or filters.select_versions().exists())
+
+
+def build_exported_view(filters: MapFilters, system: str) -> MapView:
+    """A file has room for more systems than a screen."""
     if system:
         return _build_view_around(system, filters)
     agreements = rows.list_agreements(filters, MAX_TEAM_AGREEMENTS if filters.team else MAX_AGREEMENTS)
@@ -78,8 +98,8 @@ def build_view(filters: MapFilters, system: str) -> MapView:
         return MapView(graph)
     if agreements and filters.team and _is_readable(graph := focus_on_team(graph, filters.team)):
         return MapView(graph)
-    uses = build_teams_graph(*_count_team_uses(filters))
-    return MapView(uses, by_team=True) if uses.places else MapView()
+    counts, names, is_complete = _count_team_uses(filters)
+    return MapView(build_teams_graph(counts, names), is_complete=is_complete, by_team=True)
 
 
 def _is_readable(graph: Graph) -> bool:
@@ -96,7 +116,7 @@ def _build_view_around(system: str, filters: MapFilters) -> MapView:
     planned = [reach for reach in filter_systems(find_blast_radius(graph, system)) if reach.place.key not in affected]
     dependencies = filter_systems(find_blast_radius(graph, system, backwards=True))
     return MapView(
-        select_nearest(graph, system, MAX_AROUND),
+        select_around(graph, system),
         graph.places[system],
         tuple(filter_systems(affected)),
         tuple(reach for reach in dependencies if reach.steps == 1),
@@ -122,15 +142,15 @@ def _build_graph(agreements: Sequence[Agreement]) -> Graph:
     return build_graph(agreements, rows.list_catalog_systems(set(slugs) - {""}))
 
 
-def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
+def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str], bool]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
-    key = scoping.build_cache_key(f"landscape:uses:{compute_digest(repr(filters).encode())}")
+    key = scoping.build_cache_key(f"landscape:all-uses:{compute_digest(repr(filters).encode())}")
     cached = cache.get(key)
     if cached is None:
         cached = rows.count_uses_between_teams(filters)
         cache.set(key, cached, MINUTE_SECONDS)
-    counts, names = cached
-    return counts, names
+    counts, names, is_complete = cached
+    return counts, names, is_complete
 
 
 def draw(view: MapView, statuses: dict[str, LineStatus | None]) -> str:
@@ -171,8 +191,6 @@ def build_url(element: Place | Link) -> str:
         if len(element.agreements) == 1:
             return reverse("integration", args=[element.agreements[0].slug])
         return f"#{build_line_id(element)}"
-    if element.kind == "team":
-        return f"{reverse('landscape')}?team={element.slug}" if element.slug else ""
     if element.kind == "topic":
         return reverse("topic", args=[element.title])
     # A topic's producer is free text.

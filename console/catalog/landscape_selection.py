@@ -2,13 +2,13 @@
 
 from dataclasses import dataclass
 from itertools import chain
-from typing import Any
 
 from django.urls import reverse
 
 from console.catalog.landscape_map import build_url
 from console.integration import status
 from registry.formats.exporters.landscape import Agreement, Graph, Link, Place
+from registry.models import Integration
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,11 +17,11 @@ class Selection:
     facts: str
     integrations: list[tuple[Agreement, status.Status]]
     uses: list[str]
-    """The lines between teams, which stand for too many integrations to list."""
+    """The lines without a design."""
     links: list[tuple[str, str]]
 
 
-def describe(graph: Graph, key: str, rows_by_slug: dict[str, Any]) -> Selection | None:
+def describe(graph: Graph, key: str, environment: str) -> Selection | None:
     """Describe the box or line with this key, if it is on the map."""
     if place := graph.places.get(key):
         lines = [link for link in graph.links if key in (link.start, link.end)]
@@ -39,7 +39,7 @@ def describe(graph: Graph, key: str, rows_by_slug: dict[str, Any]) -> Selection 
         for link in lines
         if not link.agreements
     ]
-    return Selection(title, facts, _list_integrations(lines, rows_by_slug), uses, links)
+    return Selection(title, facts, _list_integrations(lines, environment), uses, links)
 
 
 def _describe_place(graph: Graph, place: Place) -> str:
@@ -55,9 +55,13 @@ def _list_links(place: Place) -> list[tuple[str, str]]:
     return links
 
 
-def _list_integrations(lines: list[Link], rows_by_slug: dict[str, Any]) -> list[tuple[Agreement, status.Status]]:
+def _list_integrations(lines: list[Link], environment: str) -> list[tuple[Agreement, status.Status]]:
+    agreements = list(chain.from_iterable(link.agreements for link in lines))
+    integrations = Integration.objects.filter(slug__in={agreement.slug for agreement in agreements})
+    rows = status.annotate(integrations, environment).values_list("slug", *status.FIELDS, named=True)
+    rows_by_slug = {row.slug: row for row in rows}
     pairs_by_slug: dict[str, tuple[Agreement, status.Status]] = {}
-    for agreement in chain.from_iterable(link.agreements for link in lines):
+    for agreement in agreements:
         row = rows_by_slug.get(agreement.slug)
         if row and agreement.is_planned and row.is_live:
             pairs_by_slug.setdefault(agreement.slug, (agreement, status.Status("quiet", "outline", "Planned")))

@@ -6,7 +6,7 @@ from django.db.models import Count, OuterRef, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
-from console.catalog import appearances
+from console.catalog import neighborhoods
 from console.current_user import get_user
 from console.lists import list_pages
 from console.lists.listings import TEAMS, ListQuery
@@ -22,9 +22,11 @@ from registry.models import (
     count_capped,
     paginate,
 )
+from registry.models.landscape import MapFilters
+from registry.support.shortening import shorten
 
 MAX_COUNT = 1_000
-MAX_USES = 100
+MAX_REVIEWS = 100
 
 
 def teams(request: PageRequest) -> HttpResponse:
@@ -43,16 +45,14 @@ def teams(request: PageRequest) -> HttpResponse:
 def team(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a team, even if the team is not in the catalog."""
     catalog_team = Team.objects.prefetch_related("memberships__person", "systems").filter(slug=slug).first()
-    integrations, planned = appearances.list_appearances(team_slug=slug)
+    system_slugs = {system.slug for system in catalog_team.systems.all()} if catalog_team else set()
     if catalog_team is None and not Integration.objects.listing(team=slug).exists():
         get_object_or_404(Team, slug=slug)
     context = {
         "slug": slug,
         "team": catalog_team,
-        "integrations": integrations,
-        "planned": planned,
-        "most": MAX_USES,
-        "reviews": list(Review.objects.waiting_for_team(slug)[:MAX_USES]),
+        "around": neighborhoods.load_for_team(slug, system_slugs, MapFilters()),
+        "reviews": shorten(Review.objects.waiting_for_team(slug), MAX_REVIEWS, "reviews"),
         "may_manage": permissions.may_manage_catalog(get_user(request)),
     }
     return render(request, "console/catalog/team.html", context)

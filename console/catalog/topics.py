@@ -6,14 +6,16 @@ from typing import Any, get_args
 from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
+from console.catalog import neighborhoods
 from console.lists import list_pages
 from console.lists.listings import EVENTS, TOPICS, ListQuery
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.topics import TopicKind
-from registry.models import IndexedTopic, Integration, System
+from registry.models import IndexedTopic, Integration
 from registry.models import topics as read
 from registry.models.topics import COMPARED_FIELDS, Declaration
+from registry.support.shortening import shorten
 
 
 def topics(request: PageRequest) -> HttpResponse:
@@ -37,7 +39,7 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
     """Show who writes and reads a topic, and how each record describes it, with the differences marked."""
     declarations = read.list_declarations(name)
     feeds = IndexedTopic.objects.not_retired().filter(dead_letter=name).exclude(name__in=("", name))
-    feeding = list(feeds.order_by("name").values_list("name", flat=True).distinct()[: read.MAX_DECLARATIONS])
+    feeding = shorten(feeds.order_by("name").values_list("name", flat=True).distinct(), read.MAX_DECLARATIONS, "topics")
     if not declarations and not feeding:
         raise Http404(f"No design record names {name!r}.")
     live = [declaration for declaration in declarations if declaration.live_in]
@@ -48,16 +50,10 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
         "declared": declarations,
         "newest": (live or planned or declarations)[0].row if declarations else None,
         "differing": [labels.format_field(aspect).lower() for aspect in COMPARED_FIELDS if aspect in differing],
-        "writers": _list_writers(live),
-        "readers": _list_readers(live),
-        "planned_writers": sorted(set(_list_writers(planned)) - set(_list_writers(live))),
-        "planned_readers": sorted(_collect_readers(planned) - _collect_readers(live)),
+        "around": neighborhoods.load_for_topic(name),
         "is_live": bool(live),
         "feeding": feeding,
         "events": _list_events(live or planned),
-        "known_systems": set(
-            System.objects.filter(slug__in=_collect_systems(declarations)).values_list("slug", flat=True)
-        ),
         "is_cut": len(declarations) == read.MAX_DECLARATIONS,
     }
     return render(request, "console/catalog/topic.html", context)
@@ -96,28 +92,6 @@ def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the 
     return render(request, "console/catalog/event.html", context)
 
 
-def _list_writers(declarations: list[Declaration]) -> list[str]:
-    return list(dict.fromkeys(declaration.row.producer for declaration in declarations if declaration.row.producer))
-
-
-def _collect_readers(declarations: list[Declaration]) -> set[str]:
-    return set().union(*(reader["systems"] for reader in _list_readers(declarations)))
-
-
-def _list_readers(declarations: list[Declaration]) -> list[dict[str, Any]]:
-    """Return each consumer group with the systems it may belong to, and the integrations that name it."""
-    readers: dict[str, dict[str, Any]] = {}
-    for declaration in declarations:
-        for group in declaration.row.consumer_groups or (
-            [""] if declaration.consumers and not declaration.takes_failures else []
-        ):
-            entry = readers.setdefault(group, {"group": group, "systems": {}, "integrations": {}})
-            group_systems = [slug for slug in declaration.consumers if group.startswith(slug)]
-            entry["systems"] |= dict.fromkeys(group_systems or declaration.consumers)
-            entry["integrations"][declaration.integration.slug] = declaration.integration.name
-    return list(readers.values())
-
-
 def _list_events(declarations: list[Declaration]) -> list[dict[str, Any]]:
     """Return each type of event on the topic, with its readers, its number of schemas, and the integrations that name
     it.
@@ -135,7 +109,3 @@ def _list_events(declarations: list[Declaration]) -> list[dict[str, Any]]:
             if not indexed_event.topic:
                 entry["others"] |= declaration.siblings
     return list(entries.values())
-
-
-def _collect_systems(declarations: list[Declaration]) -> set[str]:
-    return {slug for declaration in declarations for slug in (declaration.row.producer, *declaration.consumers)}

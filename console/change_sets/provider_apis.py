@@ -39,6 +39,7 @@ def build_context(slug: str, by: Person) -> dict[str, Any]:
     may_create = permissions.may_edit(by)
     return {
         "apis": apis,
+        "main_paths": ["authentication.type", *(f"base_urls[{slug}].url" for slug in provided.production_slugs)],
         "is_complete": provided.is_complete,
         "limit": providers.MAX_ON_PAGE,
         "may_create": may_create,

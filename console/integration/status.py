@@ -42,9 +42,13 @@ def annotate(integrations: Any, environment: str = "") -> Any:
     )
 
 
-def decide(row: Any, *, with_dead_letters: bool = True) -> Status:
+def decide(row: Any) -> Status:
     """Return the status of a row from `annotate`. "Live" says that a version is served, not that it works."""
-    health = Health.parse(row.health)
+    trouble = find_trouble(row, Health.parse(row.health))
+    return trouble or decide_by_design(row.state, row.current_state, is_live=row.is_live)
+
+
+def find_trouble(row: Any, health: Health) -> Status | None:
     reading = health.headline
     if reading and reading.is_failing:
         return Status("outage" if reading.is_broken else "warn", "error", reading.label)
@@ -52,11 +56,11 @@ def decide(row: Any, *, with_dead_letters: bool = True) -> Status:
         return Status("warn", "bell", format_count(row.firing_alerts, "alert"))
     if row.overridden:
         return Status("warn", "warning", "Overridden")
-    if health.dead_letters and with_dead_letters:
+    if health.dead_letters:
         return Status("warn", "warning", format_count(health.dead_letters, "dead letter"))
     if any(own.may_hide_outage(timezone.now().timestamp()) for own in health.readings):
         return Status("warn", "dashed", "Health not known")
-    return decide_by_design(row.state, row.current_state, is_live=row.is_live)
+    return None
 
 
 def decide_by_design(state: str, current_state: str, *, is_live: bool = True) -> Status:

@@ -3,15 +3,15 @@
 Each live version is on the map, and each planned one with the state "proposed".
 """
 
-from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
 from django.db import connection
-from django.db.models import Exists, Func, OuterRef, Q, QuerySet
+from django.db.models import Exists, Func, JSONField, OuterRef, Q, QuerySet
 
-from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, System, Topic
+from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
+from registry.support.shortening import shorten
 
 from . import catalog
 from .accounts.people import Team
@@ -20,15 +20,13 @@ from .authoring.integration_columns import select_overview_value
 from .authoring.integrations import Integration
 from .authoring.revisions import Revision
 from .live_periods import LivePeriod, is_live
-from .sql import ExistsForRow
+from .sql import ExistsForRow, Sql
 
 MAX_NEAR = 400
 """The maximum number of integrations shown around one system, the nearest first."""
 MAX_WALK_LENGTH = 12
 MAX_COUNTED = 20_000
-"""The maximum number of contracts, and of events, that are counted for the connections between teams."""
-MAX_USES = 60
-"""The maximum number of connections between teams, those with the most uses first."""
+"""The maximum number of contracts and events that are counted for the connections between teams."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +80,11 @@ def list_agreements(filters: MapFilters, limit: int) -> list[Agreement]:
     return _build_agreements(rows)
 
 
+def list_first_agreements(versions: QuerySet[Any], limit: int) -> list[Agreement]:
+    """Return the first of these ordered versions, which come from `MapFilters.select_versions`."""
+    return _build_agreements(shorten(versions.values_list(*COLUMNS), limit, "integrations"))
+
+
 def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreement], bool]:
     """Return the integrations that show which systems depend on this one, and on which systems it depends. Also return
     whether these are all.
@@ -92,8 +95,10 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
     parties = IndexedParty.objects.filter(is_listed, system_slug=system).order_by("id")
     revisions = dict.fromkeys(parties.values_list("revision", flat=True)[: MAX_NEAR + 1])
     visited, frontier = {system}, {system}
+    is_cut = False
     for _ in range(MAX_WALK_LENGTH):
-        dependents = _find_dependents(frontier, is_listed)
+        dependents = list(_select_dependents(frontier, is_listed)[: 2 * MAX_NEAR])
+        is_cut = is_cut or len(dependents) == 2 * MAX_NEAR
         frontier = {dependent for dependent, _ in dependents} - visited
         visited |= frontier
         revisions |= dict.fromkeys(revision for _, revision in dependents)
@@ -101,7 +106,7 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
             break
     near = list(revisions)[:MAX_NEAR]
     rows = filters.select_versions().filter(pk__in=near).order_by("id").values_list(*COLUMNS)
-    return _build_agreements(list(rows)), not frontier and len(revisions) <= MAX_NEAR
+    return _build_agreements(list(rows)), not frontier and not is_cut and len(revisions) <= MAX_NEAR
 
 
 def list_planned_dependents(system: str, filters: MapFilters) -> list[tuple[str, int]]:
@@ -112,12 +117,12 @@ def list_planned_dependents(system: str, filters: MapFilters) -> list[tuple[str,
     has_contracts = Exists(IndexedContract.objects.filter(revision=OuterRef("revision")).exclude(provider_slug=""))
     provided = IndexedParty.objects.filter(is_planned, ~has_contracts, system_slug=system, role="provider")
     consumers = IndexedParty.objects.filter(revision__in=provided.values("revision"), role="consumer")
-    dependents = _find_dependents({system}, is_planned)
-    dependents += consumers.order_by("id").values_list("system_slug", "revision")[:MAX_NEAR]
+    dependents = shorten(_select_dependents({system}, is_planned), 2 * MAX_NEAR, "planned users")
+    dependents += shorten(consumers.order_by("id").values_list("system_slug", "revision"), MAX_NEAR, "planned users")
     return sorted({(slug, revision) for slug, revision in dependents if slug not in ("", system)})
 
 
-def _find_dependents(systems: set[str], is_listed: Q) -> list[tuple[str, int]]:
+def _select_dependents(systems: set[str], is_listed: Q) -> QuerySet[Any, tuple[str, int]]:
     """Return the systems that depend on one of these, through calls, events, or topics of records without events.
 
     Each comes with a version that says so.
@@ -133,7 +138,7 @@ def _find_dependents(systems: set[str], is_listed: Q) -> list[tuple[str, int]]:
         events.values_list(Func("consumer_slugs", function="unnest"), "revision"),
         readers.values_list("revision__indexed_parties__system_slug", "revision"),
     )
-    return list(dependents.order_by("revision", "consumer_slug")[: 2 * MAX_NEAR])
+    return dependents.order_by("revision", "consumer_slug")
 
 
 def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
@@ -142,62 +147,79 @@ def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
     return [System(slug, name, team or "", team_name or "") for slug, name, team, team_name in system_rows]
 
 
-def count_uses_between_teams(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
-    """Count how many contracts and events of each team's systems are used by other teams. Also return the names of the
-    teams.
+def count_uses_between_teams(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str], bool]:
+    """Count how many contracts and events of each team's systems are used by other teams, the most first. Also return
+    the names of the teams, and whether everything was counted.
     """
     versions = filters.select_versions().filter(Q(is_live=True) | ~Q(integration__state__in=("active", "deprecated")))
     sql, params = versions.values("pk").query.sql_with_params()
-    max_counted = MAX_COUNTED
-    max_uses = MAX_USES
     with connection.cursor() as cursor:
-        cursor.execute(_USES.format(revision_ids=sql), [*params, max_counted, *params, max_counted, max_uses])
-        rows = [(str(user_team), str(used_team), int(count)) for user_team, used_team, count in cursor.fetchall()]
+        cursor.execute(_USES.format(revision_ids=sql), [*params, *params, MAX_COUNTED + 1])
+        counted = cursor.fetchall()
+    is_complete = all(read_count <= MAX_COUNTED for *_, read_count in counted)
+    rows = [(user_team, used_team, count) for user_team, used_team, count, _ in counted if user_team != used_team]
     slugs = {slug for row in rows for slug in row[:2]}
-    return rows, dict(Team.objects.filter(slug__in=slugs).values_list("slug", "name"))
+    return rows, dict(Team.objects.filter(slug__in=slugs).values_list("slug", "name")), is_complete
 
 
-COLUMNS = ("integration__slug", "integration__name", "integration__state", "criticality", "is_live", "pk")
+_PARTS = """
+    SELECT json_build_object(
+        'parties', ARRAY(SELECT json_build_array(role, system_slug, team_slug)
+            FROM registry_indexedparty WHERE revision_id = asked ORDER BY id),
+        'contracts', ARRAY(SELECT json_build_array(protocol, consumer_slug, provider_slug, name)
+            FROM registry_indexedcontract WHERE revision_id = asked ORDER BY id),
+        'topics', ARRAY(SELECT json_build_array(name, broker, producer, dead_letter)
+            FROM registry_indexedtopic WHERE revision_id = asked ORDER BY id),
+        'events', ARRAY(SELECT json_build_array(name, publisher_slug, consumer_slugs, topic, type)
+            FROM registry_indexedevent WHERE revision_id = asked ORDER BY id),
+        'environments', ARRAY(SELECT json_build_array(environment.id, name, is_production)
+            FROM registry_liveperiod JOIN registry_environment environment ON environment.id = environment_id
+            WHERE revision_id = asked AND ended_at IS NULL ORDER BY position, slug))::text
+    FROM (SELECT {} AS asked) version"""
+COLUMNS = (
+    "integration__slug",
+    "integration__name",
+    "integration__state",
+    "criticality",
+    "pk",
+    Sql(_PARTS, "pk", output_field=JSONField()),
+)
 
 
 def _build_agreements(rows: list[Any]) -> list[Agreement]:
-    parts = _load_parts([revision for *_, revision in rows])
     agreements = []
-    for slug, name, own_state, criticality, is_served, revision in rows:
+    for slug, name, own_state, criticality, revision, parts in rows:
         state = Integration.State.PROPOSED.value
-        if is_served or own_state == Integration.State.RETIRED:
+        if parts["environments"] or own_state == Integration.State.RETIRED:
             state = own_state
-        own_parts = {field: tuple(parts[field][revision]) for field in parts}
-        agreements.append(Agreement(slug, name, state, criticality, revision_id=revision, **own_parts))
+        agreement = Agreement(
+            slug,
+            name,
+            state,
+            criticality,
+            parties=tuple(Party(*values) for values in parts["parties"]),
+            contracts=tuple(Contract(*values) for values in parts["contracts"]),
+            topics=tuple(Topic(*values) for values in parts["topics"]),
+            events=tuple(_build_event(*values) for values in parts["events"]),
+            revision_id=revision,
+            environments=tuple(ServingEnvironment(*values) for values in parts["environments"]),
+        )
+        agreements.append(agreement)
     return agreements
 
 
-def _load_parts(revisions: list[int]) -> dict[str, dict[int, list[Any]]]:
-    """Return the parties, contracts, topics and events of these versions, by version."""
-    tables: tuple[tuple[str, Any, Any, tuple[str, ...]], ...] = (
-        ("parties", IndexedParty, Party, ("role", "system_slug", "team_slug")),
-        ("contracts", IndexedContract, Contract, ("protocol", "consumer_slug", "provider_slug")),
-        ("topics", IndexedTopic, Topic, ("name", "broker", "producer", "dead_letter")),
-        ("events", IndexedEvent, Event, ("name", "publisher_slug", "consumer_slugs", "topic")),
-    )
-    parts: dict[str, dict[int, list[Any]]] = {}
-    for field, model, part_class, columns in tables:
-        parts[field] = defaultdict(list)
-        rows = model.objects.filter(revision__in=revisions).order_by("id").values_list("revision", *columns)
-        for revision, *values in rows:
-            parts[field][revision].append(
-                part_class(*(tuple(cell) if isinstance(cell, list) else cell for cell in values))
-            )
-    return parts
+def _build_event(name: str, publisher: str, consumers: list[str], topic: str, event_type: str) -> Event:
+    return Event(name, publisher, tuple(consumers), topic, event_type)
 
 
 _USES = """
 WITH used(revision_id, name, user_slug, used_slug) AS (
     (SELECT revision_id, name, consumer_slug, provider_slug FROM registry_indexedcontract
-        WHERE revision_id IN ({revision_ids}) AND consumer_slug <> '' AND provider_slug <> '' ORDER BY id LIMIT %s)
+        WHERE revision_id IN ({revision_ids}) AND consumer_slug <> '' AND provider_slug <> '' ORDER BY id)
     UNION ALL
     (SELECT revision_id, name, unnest(consumer_slugs), publisher_slug FROM registry_indexedevent
-        WHERE revision_id IN ({revision_ids}) AND publisher_slug <> '' ORDER BY id LIMIT %s)
+        WHERE revision_id IN ({revision_ids}) AND publisher_slug <> '' ORDER BY id)
+    LIMIT %s
 ), teams AS (
     SELECT revision_id, system_slug, min(team_slug) AS team_slug FROM registry_indexedparty
     WHERE revision_id IN (SELECT revision_id FROM used) GROUP BY 1, 2
@@ -215,6 +237,5 @@ WITH used(revision_id, name, user_slug, used_slug) AS (
     LEFT JOIN teams used_named ON used_named.revision_id = used.revision_id AND used_named.system_slug = used_slug
     GROUP BY 1, 2
 )
-SELECT user_team, used_team, uses FROM counted
-WHERE user_team <> used_team ORDER BY uses DESC, user_team, used_team LIMIT %s
+SELECT user_team, used_team, uses, (SELECT count(*) FROM used) FROM counted ORDER BY uses DESC, user_team, used_team
 """

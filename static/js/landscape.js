@@ -3,6 +3,8 @@
 "use strict";
 
 const PANEL_WIDTH = 368;
+// The smallest text has 12 px, and is first shown with at least 11.
+const LEGIBLE_SCALE = 0.92;
 
 // Returns null if the request fails, or if the session has ended.
 async function fetchText(url) {
@@ -130,7 +132,10 @@ function setUpMap(frame) {
   async function refreshLines() {
     if (document.hidden) return;
     const html = await fetchText(location.href);
-    const newLines = new DOMParser().parseFromString(html ?? "", "text/html").querySelectorAll("[data-line]");
+    const newPage = new DOMParser().parseFromString(html ?? "", "text/html");
+    const [failing, newFailing] = [document, newPage].map((page) => page.getElementById("failing"));
+    if (newFailing && newFailing.textContent !== failing.textContent) failing.replaceWith(newFailing);
+    const newLines = newPage.querySelectorAll("[data-line]");
     const newLinesByKey = new Map([...newLines].map((line) => [line.dataset.line, line]));
     for (const line of map.querySelectorAll("[data-line]:is(.is-good, .is-warn, .is-bad, .is-unknown)")) {
       const newLine = newLinesByKey.get(line.dataset.line);
@@ -144,7 +149,10 @@ function setUpMap(frame) {
   }
   if (map.querySelector(".map-status")) setInterval(refreshLines, 30_000);
 
-  zoomActions.fit();
+  zoomTo(Math.max(computeFitScale(), LEGIBLE_SCALE), 0, 0);
+  const first = map.querySelector(".map-line.is-bad") ?? map.querySelector(".is-focus") ?? map.querySelector(".map-place");
+  const firstBox = first.getBBox();
+  frame.scrollTo((firstBox.x + firstBox.width / 2) * scale - frame.clientWidth / 2, firstBox.y * scale - frame.clientHeight / 2);
 }
 
 // A line for several integrations links to a row in the list, which may be collapsed.

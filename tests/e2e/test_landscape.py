@@ -7,10 +7,12 @@ import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
-from registry.services.authoring import integrations
+from registry.services.authoring import integrations, surveys
 from tests.console.catalog.test_landscape import EVENTS
+from tests.console.catalog.test_neighborhoods import create_call
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
+from tests.reporting import report_minutes
 
 pytestmark = pytest.mark.browser
 
@@ -142,7 +144,7 @@ def test_map_works_without_javascript_on_a_narrow_screen(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_map_opens_whole_with_named_lines(
+def test_the_map_opens_legibly_and_names_each_integration_once(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -150,10 +152,42 @@ def test_the_map_opens_whole_with_named_lines(
     page.set_viewport_size({"width": 320, "height": 400})
     page.goto(f"{live_server.url}/landscape/")
     frame = page.locator(".map-frame")
+    sizes = frame.locator("text").evaluate_all(
+        "texts => texts.map(text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a)"
+    )
+    assert min(sizes) >= 11
+    page.get_by_role("button", name="Fit").click()
     overflow = frame.evaluate(
         "frame => [frame.scrollWidth - frame.clientWidth, frame.scrollHeight - frame.clientHeight]"
     )
     assert overflow == [0, 0]
     lines = frame.locator(".map-line").all()
-    names = {" ".join(line.locator("text:not(.map-status)").all_text_contents()) for line in lines}
-    assert names == {"Orders to payments", "Orders to mail"}
+    names = [" ".join(line.locator("text:not(.map-status)").all_text_contents()) for line in lines]
+    assert sorted(names) == ["", "Orders to mail", "Orders to payments"]
+
+
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_a_large_company_answers_on_the_first_screen(live_server, context, approved, ann, paul, violations, scheme):
+    for number in range(11):
+        create_call(f"shop-{number}", "payment-service", ann)
+        for app in ("app", "site"):
+            create_call(f"{app}-{number}", f"shop-{number}", ann)
+    surveys.run()
+    report_minutes((200, 100, "closed"))
+    page = context.new_page()
+    page.emulate_media(color_scheme=scheme)
+    sign_in(page, live_server.url, paul)
+    for path in ("/landscape/", "/teams/payments/", "/systems/payment-service/"):
+        page.set_viewport_size({"width": 1440, "height": 900})
+        page.goto(live_server.url + path)
+        boxes = page.get_by_role("region", name="Used by").get_by_role("listitem")
+        expect(boxes.first).to_contain_text("50 % failed")
+        expect(boxes.nth(11)).to_be_in_viewport(ratio=1)
+        assert page.evaluate("document.documentElement.scrollHeight") <= 1_800
+        assert violations(page) == []
+        page.set_viewport_size({"width": 320, "height": 900})
+        assert page.evaluate("document.documentElement.scrollWidth") == 320
+    page.goto(f"{live_server.url}/problems/")
+    expect(page.get_by_role("link", name="Retries multiply on the way to Payment Service", exact=True)).to_have_count(1)
+    assert violations(page) == []

@@ -1,15 +1,13 @@
 """No line crosses a text of the map, and no text covers another, as the browser measures them."""
 
 import random
-from collections import Counter
 
 import pytest
 from playwright.sync_api import Browser
 
-from console.catalog.landscape_map import MAX_AGREEMENTS, MAX_AROUND
+from console.catalog.landscape_map import MAX_DRAWN_LINKS
 from registry.formats.exporters import landscape
 from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, LineStatus, System, Topic
-from registry.models.landscape import MAX_USES
 
 pytestmark = pytest.mark.browser
 LIST_COLLISIONS = """() => {
@@ -50,20 +48,11 @@ def build_company(integration_count: int) -> Graph:
     return landscape.build_graph(agreements, systems)
 
 
-def list_maps(integration_count: int) -> list[Graph]:
-    """Return the maps that the page draws for a company of this size."""
-    graph = build_company(integration_count)
-    if integration_count <= MAX_AGREEMENTS:
-        return [graph]
-    uses = Counter((graph.places[link.start].team, graph.places[link.end].team) for link in graph.links)
-    teams = landscape.build_teams_graph([(*pair, count) for pair, count in uses.most_common(MAX_USES)], graph.teams)
-    return [teams, landscape.focus_on_team(graph, "t1"), landscape.select_nearest(graph, "s0", MAX_AROUND)]
-
-
-@pytest.mark.parametrize("integration_count", [10, 100, 1_000])
+@pytest.mark.parametrize("integration_count", [10, 20, MAX_DRAWN_LINKS])
 def test_labels_are_clear_of_lines_and_each_other(browser: Browser, picture, integration_count: int) -> None:
+    company = build_company(integration_count)
     with browser.new_page() as page:
-        for number, graph in enumerate(list_maps(integration_count)):
+        for number, graph in enumerate([company, landscape.select_around(company, "s0")]):
             request = landscape.build_layout_request(graph)
             layout = Layout.read(landscape.arrange(request, timeout=60))
             statuses = {link.key: LineStatus("warn", "999 dead letters") for link in graph.links}

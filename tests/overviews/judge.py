@@ -16,6 +16,15 @@ def read_links(page, name, prefix="/integrations/"):
     return set(re.findall(rf'href="{re.escape(prefix)}([\w-]+)', read_section(page, name)))
 
 
+def read_live(page, name, prefix="/systems/", saying=""):
+    """Return where the boxes or rows of a section lead, without those that are marked as planned."""
+    slugs = set()
+    for entry in re.split(r"<(?:li|tr)\b", read_section(page, name)):
+        if "is-planned" not in entry and re.search(saying, entry):
+            slugs.update(re.findall(rf'href="{prefix}([\w-]+)', entry))
+    return slugs
+
+
 def read_csv(browser, url):
     response = browser.get(url)
     if response.status_code != 200:
@@ -36,14 +45,18 @@ def compare_system(browser, api, served, system):
     provides = {row.slug for row in provided}
     uses = {row.slug for row in served if row.design.consumer == system}
     page = browser.get(f"/systems/{system}/").text
-    yield "provides", read_links(page, "provider"), provides
-    yield "uses", read_links(page, "consumer"), uses
-    partners = {side for row in served if system in vars(row.design).values() for side in vars(row.design).values()}
-    yield "connected systems", read_links(page, "neighbours", "/systems/"), partners & set(SYSTEMS) - {system}
+    yield "provides", read_live(page, "integrations", "/integrations/", rf"<p>\s*\w+ uses {system}"), provides
+    yield "uses", read_live(page, "integrations", "/integrations/", rf"<p>\s*{system} uses"), uses
+    consumers = {row.design.consumer for row in provided}
+    providers = {row.design.provider for row in served if row.design.consumer == system}
+    team_page = browser.get(f"/teams/{system}-team/").text
+    for picture in (page, team_page):
+        yield "used by", read_live(picture, "consumers"), consumers
+        yield "depends on", read_live(picture, "providers"), providers
     counts = {row.slug: (row.provides, row.consumes) for row in browser.get("/systems/").context["page"].rows}
     yield "list of systems", counts[system], (len(provides), len(uses))
-    yield "team", read_links(browser.get(f"/teams/{system}-team/").text, "integrations"), provides | uses
-    yield "topic", read_links(browser.get(f"/topics/{system}.events/").text, "readers"), provides
+    yield "team", read_live(team_page, "integrations", "/integrations/"), provides | uses
+    yield "topic", read_live(browser.get(f"/topics/{system}.events/").text, "consumers"), consumers
     for path in (f"topics/{system}.events", f"events/com.example.{system}"):
         declarations = api.get(f"/api/v1/{path}").json().get("declarations", [])
         live = {(row["integration"], row["version"]) for row in declarations if row.get("is_live")}

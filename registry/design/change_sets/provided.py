@@ -1,7 +1,7 @@
 """A provider's API, put together from the copies in its consumers' records."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
@@ -37,6 +37,10 @@ class Variant:
     text: str
     uses: list[Use] = field(default_factory=list)
 
+    @property
+    def environment_names(self) -> list[str]:
+        return sorted(set().union(*(use.environments.values() for use in self.uses)))
+
 
 @dataclass(slots=True)
 class Fact:
@@ -47,10 +51,14 @@ class Fact:
     path: str
     """Below the operation with that route, or else below the contract."""
     variants: list[Variant] = field(default_factory=list)
+    outdated: list[Variant] = field(default_factory=list)
+    """What older live versions say, where a newer one of the same record says something else."""
 
     @property
     def is_disputed(self) -> bool:
-        return len(self.variants) > 1
+        """Only different records can disagree."""
+        records = {frozenset(use.slug for use in variant.uses) for variant in self.variants}
+        return len(records) > 1
 
     @property
     def is_code(self) -> bool:
@@ -91,7 +99,8 @@ class Load:
     """The requests a minute that the consumers in one environment expect."""
 
     environment: str
-    total: int
+    total: int | None
+    """None if no record states a load."""
     unstated_count: int
     limit: int | None
     """The lowest that a record states."""
@@ -139,8 +148,9 @@ class Api:
                 if value not in (None, {}):
                     _add_statement(facts.setdefault((route, path), Fact(label, route, path)), value, use)
         for fact in facts.values():
+            _set_older_versions_apart(fact, self.uses)
             fact.variants.sort(key=lambda variant: -len(variant.uses))
-        return list(facts.values())
+        return sorted(facts.values(), key=lambda fact: not fact.path.startswith("base_urls"))
 
     def compute_load(self, environment: str) -> Load | None:
         uses = {use.key: use for use in self.uses if environment in use.environments}
@@ -158,7 +168,7 @@ class Api:
                 is_over = True
         return Load(
             environment=next(iter(uses.values())).environments[environment],
-            total=total,
+            total=None if set(rates) == {None} else total,
             unstated_count=rates.count(None),
             limit=min(filter(None, (own.provider_requests_per_minute for own in limits)), default=None),
             is_shared=is_shared,
@@ -206,6 +216,19 @@ def _iter_statements(use: Use) -> Iterator[tuple[str, str, str, Any]]:
         for response in operation.responses:
             path = f"responses[{response.status}].body_schema"
             yield f"Response {response.status} of {title}", route, path, response.body_schema
+
+
+def _set_older_versions_apart(fact: Fact, uses: list[Use]) -> None:
+    """`uses` has the older versions of a record first."""
+    stating = set().union(*(variant.uses for variant in fact.variants))
+    newest_versions = {use.slug: use.version for use in uses if use in stating}
+    for variant in fact.variants:
+        newest = [use for use in variant.uses if use.version == newest_versions[use.slug]]
+        slugs = {use.slug for use in newest}
+        if older := [use for use in variant.uses if use.slug not in slugs]:
+            fact.outdated.append(replace(variant, uses=older))
+        variant.uses = newest
+    fact.variants = [variant for variant in fact.variants if variant.uses]
 
 
 def _add_statement(fact: Fact, value: Any, use: Use) -> None:

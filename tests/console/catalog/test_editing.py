@@ -162,18 +162,14 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
     )
     page_text = text(by_ann.get(reverse("system", args=["order-service"])))
     assert "1 valid service token" in page_text
-    assert "as provider in 0 Nothing that is live names it as a provider." in page_text
-    assert "as consumer in 1" in page_text
-    assert "Planned 1" in page_text
-    assert "Connected systems 1 Payment Service provider in 1" in page_text
-    assert "orders.events Reads" in page_text
-    assert "com.a.b Reads a.B Payments to orders" in page_text
+    assert "Used by No other system" in page_text
+    assert "Depends on Payment Service Payments Not measured" in page_text
+    planned_row = "Payments to orders Order Service uses Payment Service orders.events a.B Not stated yet Planned"
+    assert planned_row in page_text
     assert "checkout@example.com" in page_text
     other = text(by_ann.get(reverse("system", args=["payment-service"])))
-    assert "as provider in 1" in other
-    assert "orders.events Writes" in other
-    assert "com.a.b Publishes" in other
-    assert "Order Service consumer in 1" in other
+    assert "Used by Order Service Checkout Not measured" in other
+    assert planned_row in other
     tokens.revoke(token, by=ada)
     assert "0 valid service tokens" in text(by_ann.get(reverse("system", args=["order-service"])))
 
@@ -194,7 +190,7 @@ def test_team_page_shows_integrations_and_waiting_reviews(
 ) -> None:
     page_text = text(by_ann.get(reverse("team", args=["checkout"])))
     assert "Reviews waiting for its leads 1 Orders to payments 0.1 Submitted by Ann Archer due in 7 days" in page_text
-    assert "Live integrations 0 None. Planned 1" in page_text
+    assert "Depends on Payment Service Payments Planned" in page_text
     assert "Cora Cole Lead" in page_text
     assert "Order Service" in page_text
     sign(review, "author", "consumer_lead")

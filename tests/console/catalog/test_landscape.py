@@ -125,18 +125,18 @@ def test_empty_map_explains_the_reason(by_ann: Client, query: str, message: str)
 def test_oversized_map_is_grouped_by_team(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
+    monkeypatch.setattr(maps, "MAX_DRAWN_LINKS", 1)
     page = by_ann.get(PAGE)
-    assert "so it shows teams" in text(page)
-    assert list_places(page) == ["team ", "team checkout", "team payments"]
+    assert "Checkout Order Service Payments Payment Service" in text(page)
+    assert list_places(page) == []
     assert "Checkout Payments 1 use" in text(page)
 
 
-def test_large_team_map_groups_other_systems_by_team(
+def test_large_team_map_shows_its_neighbours(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(maps, "MAX_PLACES", 3)
-    assert list_places(by_ann.get(f"{PAGE}?team=checkout"))[:1] == ["order-service"]
+    monkeypatch.setattr(maps, "MAX_DRAWN_LINKS", 0)
+    assert "Depends on Payment Service Payments Planned" in text(by_ann.get(f"{PAGE}?team=checkout"))
 
 
 def test_line_with_several_integrations_links_to_the_list(
@@ -165,7 +165,7 @@ def test_map_query_counts(
 def test_teams_are_counted_once_a_minute(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
+    monkeypatch.setattr(maps, "MAX_DRAWN_LINKS", 1)
     with QueryLimit(15) as first_statements:
         by_ann.get(PAGE)
     counting_queries = 2
@@ -227,12 +227,12 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
 @pytest.mark.parametrize(
     ("newest", "age_seconds", "level", "words"),
     [
-        ((630, 0, "closed"), 0, "good", "120 a minute"),
-        ((525, 15, "closed"), 0, "good", "100 a minute"),
+        ((630, 0, "closed"), 0, "good", "✓ 120 a minute"),
+        ((525, 15, "closed"), 0, "good", "✓ 100 a minute"),
         ((200, 100, "closed"), 0, "bad", "50 % failed"),
         ((200, 0, "open"), 0, "bad", "Breaker open"),
-        ((0, 0, "closed"), 0, "unknown", "no calls"),
-        ((600, 0, "closed"), 400, "unknown", "no reports"),
+        ((0, 0, "closed"), 0, "unknown", "No calls"),
+        ((600, 0, "closed"), 400, "unknown", "Not measured"),
     ],
 )
 def test_line_and_panel_show_the_live_state_in_production(
@@ -246,7 +246,7 @@ def test_line_and_panel_show_the_live_state_in_production(
     assert f">{words}</text>" in html
     status = words if level == "bad" else "Live"
     assert f"Orders to payments {status}" in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
-    assert ">no reports</text>" in by_ann.get(PAGE, {"environment": "staging"}).content.decode()
+    assert ">Not measured</text>" in by_ann.get(PAGE, {"environment": "staging"}).content.decode()
 
 
 def test_selection_that_is_not_on_the_map_is_not_found(mapped_integration: Integration, by_ann: Client) -> None:

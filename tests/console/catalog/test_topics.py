@@ -126,8 +126,8 @@ def test_topic_page_shows_producers_consumers_and_differences(by_ann: Client, sh
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     page_text = text(page)
     assert "Design records disagree on its partitions." in page_text
-    assert "names a writer. Planned: Order Service" in page_text
-    assert "names a reader. Planned: loyalty, Payment Service" in page_text
+    assert "Written by Order Service Checkout Planned" in page_text
+    assert "Read by Payment Service Payments Planned loyalty Planned" in page_text
     assert "Orders to payments 0.1 Planned order-service 12 differs" in page_text
     assert "Orders to points 0.1 Planned order-service 6 differs" in page_text
     assert "Orders to sms 0.1 Retired order-service 1 Not stated" in page_text, "what is retired is not compared"

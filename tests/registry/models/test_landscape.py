@@ -167,7 +167,8 @@ def test_team_uses_are_counted_by_catalog_then_by_record(make: Make, integration
     make("a", "b")
     make("a", "c", events=True)
     make("order-service", "b")
-    counted, names = count_uses_between_teams(MapFilters())
+    counted, names, is_complete = count_uses_between_teams(MapFilters())
+    assert is_complete
     assert sorted(counted) == [
         ("checkout", "payments", 1),
         ("checkout", "team-b", 1),

@@ -13,10 +13,9 @@ import pygraphviz
 
 INCH = 72.0
 LABEL_PADDING = 8
+SCREEN_WIDTH = 1_440
 FEW_LINES = 30
 """A small map fits a screen best from top to bottom. In a larger one, that leaves no room for labels."""
-MANY_LINES = 80
-"""Above this, Graphviz spends less time on straightening lines."""
 Point = tuple[float, float]
 
 
@@ -29,9 +28,7 @@ def _arrange(request: dict[str, Any]) -> dict[str, Any]:
         directed=True, strict=False, rankdir="LR", nodesep="0.35", ranksep="0.3", splines="spline"
     )
     if len(request["lines"]) <= FEW_LINES:
-        graph.graph_attr.update(rankdir="TB", nodesep="0.1")
-    if len(request["lines"]) > MANY_LINES:
-        graph.graph_attr.update(nslimit="2", mclimit="0.5")
+        graph.graph_attr.update(rankdir="TB", nodesep="0.1", ratio="compress", size=f"{SCREEN_WIDTH / INCH},1000")
     for node in request["nodes"]:
         size = {"width": node["width"] / INCH, "height": node["height"] / INCH}
         graph.add_node(node["id"], shape="box", fixedsize="true", label="", **size)

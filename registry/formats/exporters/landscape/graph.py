@@ -24,6 +24,7 @@ class Contract:
     protocol: str
     consumer: str
     provider: str
+    name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +41,14 @@ class Event:
     publisher: str
     consumers: tuple[str, ...]
     topic: str = ""
+    type: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ServingEnvironment:
+    id: int
+    name: str
+    is_production: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +64,7 @@ class Agreement:
     topics: tuple[Topic, ...] = ()
     events: tuple[Event, ...] = ()
     revision_id: int = 0
+    environments: tuple[ServingEnvironment, ...] = ()
 
     @property
     def is_planned(self) -> bool:
@@ -95,6 +105,8 @@ class Link:
     agreements: tuple[Agreement, ...]
     observed_load: str = ""
     """Set for calls that run without a design."""
+    versions: tuple[Agreement, ...] = field(default=(), compare=False)
+    """All that have this line. `agreements` has one of each integration."""
 
     @property
     def key(self) -> str:
@@ -177,8 +189,9 @@ def _build_link(start: str, end: str, kind: Literal["call", "message"], uses: li
         first = agreements.setdefault(agreement.slug, agreement)
         if protocol and first.is_planned == agreement.is_planned:
             protocols.add(protocol)
+    versions = {agreement.revision_id: agreement for _, agreement in uses}
     ordered = tuple(sorted(agreements.values(), key=lambda agreement: agreement.name))
-    return Link(start, end, kind, tuple(sorted(protocols)), ordered)
+    return Link(start, end, kind, tuple(sorted(protocols)), ordered, versions=tuple(versions.values()))
 
 
 def _iter_lines(agreement: Agreement) -> Iterator[tuple[str, str, Literal["call", "message"], str]]:

@@ -8,13 +8,13 @@ from .graph import Graph, Link, Place
 from .reach import filter_systems, find_blast_radius
 
 
-def select_nearest(graph: Graph, key: str, limit: int) -> Graph:
-    """Return a system with those it needs and all that need it: the nearest ones, with at most `limit` systems."""
+def select_around(graph: Graph, key: str) -> Graph:
+    """Return a system with those it needs and all that need it."""
     affected = [reach.place.key for reach in filter_systems(find_blast_radius(graph, key))]
     needed = [
         reach.place.key for reach in filter_systems(find_blast_radius(graph, key, backwards=True)) if reach.steps == 1
     ]
-    systems = set(list(dict.fromkeys([key, *needed[: limit // 3], *affected, *needed]))[:limit])
+    systems = {key, *affected, *needed}
     used = Counter(
         end
         for link in graph.links

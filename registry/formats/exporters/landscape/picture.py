@@ -2,8 +2,7 @@
 
 import json
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
-from typing import Literal
+from dataclasses import dataclass
 
 from ..grid import LINE, Box, Node, Point, Shape
 from ..mermaid import Mermaid
@@ -11,15 +10,14 @@ from ..svg_text import Text, escape_xml, format_attributes, format_coord, format
 from .graph import LEVELS, Graph, Link, Place
 from .graphviz import Layout
 
-HEIGHTS = {"system": 60.0, "topic": 40.0, "team": 46.0}
+MAX_TEAM_LENGTH = 16
+"""A longer name of a team takes two lines, so that the map stays narrow."""
 MIN_WIDTH, MAX_WIDTH = 104.0, 220.0
-MAX_FACTS_WIDTH = 130.0
-"""A long name of a team is cut off, so that the map stays narrow."""
 MAX_LABEL_WIDTH = 150.0
 MAX_UNWRAPPED_LENGTH = 12
 LABEL_SIZE = 12
 LABEL_LINE = 15
-STATUS_WIDTHS = {"call": 86, "message": 106}
+STATUS_WIDTHS = {"call": 98, "message": 106}
 """The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
 SHAPES: dict[str, Shape] = {"system": "box", "topic": "queue", "team": "box"}
@@ -29,7 +27,7 @@ Address = Callable[[Place | Link], str]
 
 @dataclass(frozen=True, slots=True)
 class LineStatus:
-    level: Literal["good", "warn", "bad", "unknown"]
+    level: str
     text: str
 
 
@@ -37,7 +35,7 @@ def build_layout_request(graph: Graph) -> str:
     """Return the input for Graphviz, with only sizes and numbers. The same map always has the same input."""
     ids = {key: f"n{index}" for index, key in enumerate(graph.places)}
     nodes = [
-        {"id": ids[place.key], "width": _measure_width(graph, place), "height": HEIGHTS[place.kind]}
+        {"id": ids[place.key], "width": _measure_width(graph, place), "height": _measure_height(graph, place)}
         for place in graph.places.values()
     ]
     lines = []
@@ -95,8 +93,11 @@ def _build_node(graph: Graph, place: Place) -> Node:
     level = f" is-{place.criticality}" if place.criticality and place.kind == "system" else ""
     unknown = "" if place.is_known else " is-unknown"
     team = graph.teams.get(place.team, place.team) or "No team"
+    team_lines = _wrap_name(team) if len(team) > MAX_TEAM_LENGTH else [team]
+    if not place.is_known:
+        team_lines = ["not in the catalog"]
     facts = {
-        "system": (team if place.is_known else "not in the catalog", place.criticality or "criticality not stated"),
+        "system": (*team_lines, place.criticality or "criticality not stated"),
         "topic": ("topic",),
         "team": ("team",),
     }
@@ -104,9 +105,11 @@ def _build_node(graph: Graph, place: Place) -> Node:
 
 
 def _measure_width(graph: Graph, place: Place) -> float:
-    node = _build_node(graph, place)
-    title_width = replace(node, details=()).preferred_width
-    return round(min(max(title_width, min(node.preferred_width, MAX_FACTS_WIDTH), MIN_WIDTH), MAX_WIDTH))
+    return round(min(max(_build_node(graph, place).preferred_width, MIN_WIDTH), MAX_WIDTH))
+
+
+def _measure_height(graph: Graph, place: Place) -> float:
+    return LINE * len(_build_node(graph, place).texts) + 10
 
 
 def _describe_line(link: Link) -> str:
@@ -114,20 +117,25 @@ def _describe_line(link: Link) -> str:
     return ": ".join(filter(None, (state, link.words)))
 
 
-def _list_label_texts(link: Link) -> list[Text]:
+def _list_label_texts(graph: Graph, link: Link) -> list[Text]:
     """Return the lines of a label above its live state. Dots mark what isn't live, and the title has the protocols."""
+    names = [agreement.name for agreement in link.agreements if _find_named_line(graph, agreement.slug) is link]
     if link.observed_load:
         # The load is left to the title, because the layout is cached by the sizes of the labels.
         texts = ["no design"]
-    elif len(link.agreements) == 1:
-        texts = _wrap_name(link.agreements[0].name)
-    elif link.agreements:
-        texts = [*_wrap_name(link.agreements[0].name), f"and {len(link.agreements) - 1:,} more"]
     else:
-        texts = [link.words]
+        texts = _wrap_name(names[0]) if names else []
+    if len(names) > 1:
+        texts.append(f"and {len(names) - 1:,} more")
     if link.state in ("deprecated", "retired"):
         texts.append(link.state)
     return [Text(words, "map-label", LABEL_SIZE) for words in texts if words]
+
+
+def _find_named_line(graph: Graph, slug: str) -> Link:
+    """Return the one line of an integration that has its name: the one into its topic, or else the first."""
+    lines = [link for link in graph.links if any(agreement.slug == slug for agreement in link.agreements)]
+    return min(lines, key=lambda link: graph.places[link.end].kind != "topic")
 
 
 def _wrap_name(name: str) -> list[str]:
@@ -145,7 +153,7 @@ def _has_status_label(graph: Graph, link: Link) -> bool:
 
 
 def _measure_label(graph: Graph, link: Link) -> tuple[int, int]:
-    widths = [round(min(text.width, MAX_LABEL_WIDTH)) + 2 for text in _list_label_texts(link)]
+    widths = [round(min(text.width, MAX_LABEL_WIDTH)) + 2 for text in _list_label_texts(graph, link)]
     if _has_status_label(graph, link):
         widths.append(STATUS_WIDTHS[link.kind])
     return max(widths, default=0), LABEL_LINE * len(widths)
@@ -154,7 +162,7 @@ def _measure_label(graph: Graph, link: Link) -> tuple[int, int]:
 def _render_label(graph: Graph, link: Link, center: Point | None, status: LineStatus | None) -> str:
     if center is None:
         return ""
-    texts = _list_label_texts(link)
+    texts = _list_label_texts(graph, link)
     if status and _has_status_label(graph, link):
         texts.append(Text(status.text, "map-label map-status", LABEL_SIZE))
     width, height = _measure_label(graph, link)
@@ -167,7 +175,7 @@ def _list_teams(graph: Graph) -> list[str]:
 
 
 def _render_box(graph: Graph, place: Place, middle: Point, address: str, role: str) -> str:
-    width, height = _measure_width(graph, place), HEIGHTS[place.kind]
+    width, height = _measure_width(graph, place), _measure_height(graph, place)
     box = Box(_build_node(graph, place), middle[0] - width / 2, middle[1] - height / 2, width, height)
     svg = box.svg() + (_render_bars(place.criticality, box) if place.kind == "system" else "")
     return _wrap_in_link(svg, address, f"map-place {role}".strip(), f'data-place="{escape_xml(place.key)}"')
@@ -178,7 +186,7 @@ def _render_bars(level: str, box: Box) -> str:
     if level not in LEVELS:
         return ""
     x = box.center[0] - box.node.texts[-1].width / 2 - 20
-    bottom = box.center[1] + LINE + 4.5
+    bottom = box.center[1] + LINE * len(box.node.details) / 2 + 4.5
     bars = (
         f"<rect {format_attributes(x=x + index * 4, y=bottom - height, width=3, height=height)} "
         f'fill="currentColor" opacity="{1 if index <= LEVELS.index(level) else 0.25}"/>'

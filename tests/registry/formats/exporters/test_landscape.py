@@ -26,7 +26,7 @@ from registry.formats.exporters.landscape import (
     find_blast_radius,
     focus_on_team,
     render_landscape_svg,
-    select_nearest,
+    select_around,
     write_landscape_mermaid,
 )
 from tests import tools
@@ -148,11 +148,11 @@ def test_unknown_system_has_no_blast_radius() -> None:
     assert find_blast_radius(build_graph(CHAIN), "unknown") == {}
 
 
-def test_map_around_a_hub_is_limited_and_keeps_topics() -> None:
+def test_map_around_a_hub_is_complete_and_keeps_topics() -> None:
     agreements = [build_call(f"a-{number}", f"user-{number:02}", "hub") for number in range(60)]
     agreements += [build_call("own", "hub", "base"), build_publication("told", "hub", "user-01", "user-02")]
-    part = select_nearest(build_graph(agreements), "hub", 20)
-    assert sum(place.kind == "system" for place in part.places.values()) == 20
+    part = select_around(build_graph(agreements), "hub")
+    assert sum(place.kind == "system" for place in part.places.values()) == 62
     assert {"hub", "base", "topic kafka orders"} <= set(part.places)
 
 

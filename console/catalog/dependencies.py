@@ -1,0 +1,61 @@
+"""Who uses whom in a version of an integration, and through what."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Literal
+
+from registry.formats.exporters.landscape import Agreement
+from registry.formats.exporters.landscape.graph import HANDED_OVER, list_live_topics, list_readers
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Dependency:
+    """A side that the record doesn't state is empty."""
+
+    agreement: Agreement
+    consumer: str
+    provider: str
+    kind: Literal["contract", "topic", "event", "party"]
+    name: str = ""
+    is_message: bool = False
+    event_type: str = ""
+
+    @property
+    def measured_contracts(self) -> list[str]:
+        """A call between two systems says nothing about their messages."""
+        if self.kind == "contract":
+            return [self.name]
+        names = []
+        for contract in self.agreement.contracts:
+            if (contract.consumer, contract.provider, contract.protocol) == (self.consumer, self.provider, "amqp"):
+                names.append(contract.name)
+        return names
+
+
+def list_dependencies(agreement: Agreement) -> list[Dependency]:
+    """The roles of the parties stand in for what an early draft doesn't describe yet."""
+    dependencies = list(_iter_described(agreement))
+    described = set()
+    for dependency in dependencies:
+        if dependency.consumer and dependency.provider:
+            described |= {dependency.consumer, dependency.provider}
+    consumers = [party.system for party in agreement.parties if party.role == "consumer"]
+    providers = [party.system for party in agreement.parties if party.role == "provider"]
+    for consumer in consumers or [""]:
+        for provider in providers or [""]:
+            if {consumer, provider} - described - {""}:
+                dependencies.append(Dependency(agreement, consumer, provider, "party"))
+    return dependencies
+
+
+def _iter_described(agreement: Agreement) -> Iterator[Dependency]:
+    for contract in agreement.contracts:
+        is_message = contract.protocol in HANDED_OVER
+        yield Dependency(agreement, contract.consumer, contract.provider, "contract", contract.name, is_message)
+    for topic in list_live_topics(agreement):
+        for reader in list_readers(topic, agreement) or [""]:
+            yield Dependency(agreement, reader, topic.producer, "topic", topic.name, is_message=True)
+    for event in agreement.events:
+        name = event.name or event.type
+        for reader in event.consumers or [""]:
+            yield Dependency(agreement, reader, event.publisher, "event", name, is_message=True, event_type=event.type)

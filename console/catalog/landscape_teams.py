@@ -1,0 +1,46 @@
+"""What the map shows if the systems are too many to draw: one team's neighbours, and a tile for each team."""
+
+from collections import defaultdict
+from dataclasses import replace
+from typing import Any
+
+from django.db.models import Exists, OuterRef, Q
+
+from console.catalog import neighborhoods
+from console.catalog.states import State
+from registry.models import IndexedParty, Membership, Person, System, Team
+from registry.models.landscape import MapFilters
+from registry.services.monitoring.outages import Caller
+from registry.support.shortening import shorten
+
+MAX_TEAMS = 48
+
+
+def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dict[str, Any]:
+    """Teams with failing systems come first, and then the reader's own."""
+    systems = System.objects.all()
+    if filters != MapFilters():
+        parties = IndexedParty.objects.filter(revision__in=filters.select_versions().values("pk"))
+        systems = systems.filter(slug__in=parties.values("system_slug"))
+    teams = Team.objects.filter(Exists(systems.filter(team=OuterRef("pk")))).annotate(
+        is_failing=Q(pk__in=[caller.provider.team_id or 0 for caller in failing]),
+        is_own=Exists(Membership.objects.filter(team=OuterRef("pk"), person=by)),
+    )
+    shown = shorten(teams.order_by("-is_failing", "-is_own", "name"), MAX_TEAMS, "teams")
+    states = {}
+    for caller in reversed(failing):
+        states[caller.provider.slug] = State("bad" if caller.reading.is_broken else "warn", "Calls fail")
+    members = defaultdict(list)
+    for team_id, slug, name in systems.filter(team__in=shown).order_by("name").values_list("team", "slug", "name"):
+        members[team_id].append((slug, name, states.get(slug)))
+    context: dict[str, Any] = {"tiles": [(team, members[team.pk]) for team in shown]}
+    if filters.team:
+        middle = Team.objects.filter(slug=filters.team).first()
+    else:
+        middle = next((team for team in shown if team.is_own), None)
+    if middle:
+        own_systems = list(middle.systems.all())
+        slugs = {system.slug for system in own_systems}
+        around = neighborhoods.load_for_team(middle.slug, slugs, replace(filters, team=""))
+        context |= {"around": around, "title": middle.name, "members": own_systems}
+    return context

@@ -1,0 +1,113 @@
+"""Whether dependencies work. Only their own contracts count, in the environments that serve their version."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from console.catalog.dependencies import Dependency
+from console.icons import render_icon
+from console.integration import status
+from registry.design.quantities.plurals import join_words
+from registry.formats.exporters.landscape import Agreement
+from registry.models import Integration
+from registry.models.monitoring.health import Health, select_health
+from registry.services.monitoring import outages
+from registry.telemetry.current import Reading
+
+ICONS = {"bad": "error", "warn": "warning", "good": "done", "unknown": "dashed", "planned": "outline"}
+"""By level, the most urgent first."""
+
+
+@dataclass(frozen=True, slots=True)
+class State:
+    level: str
+    text: str
+    calls_per_minute: int = 0
+    """0 if no calls were measured."""
+
+    @property
+    def rank(self) -> tuple[int, int]:
+        return list(ICONS).index(self.level), -self.calls_per_minute
+
+    @property
+    def load(self) -> str:
+        return f"{self.calls_per_minute:,}" if self.calls_per_minute else ""
+
+    def render(self) -> SafeString:
+        icon = render_icon(ICONS[self.level])
+        return format_html('<span class="use-state is-{}">{}{}</span>', self.level, icon, self.text)
+
+
+PLANNED = State("planned", "Planned")
+NOT_MEASURED = State("unknown", "Not measured")
+
+
+class States:
+    """Reads the health of these integrations once. By default, it is that of production."""
+
+    def __init__(self, agreements: Iterable[Agreement], environment: str = "") -> None:
+        self.environment = environment
+        slugs = {agreement.slug for agreement in agreements if agreement.environments}
+        integrations: Any = Integration.objects.filter(slug__in=slugs).order_by().with_override()
+        integrations = integrations.annotate(**select_health(environment))
+        rows = integrations.values_list("slug", "overridden", "health", "firing_alerts", named=True)
+        self.rows = {row.slug: row for row in rows}
+        self.health = {slug: Health.parse(row.health) for slug, row in self.rows.items()}
+
+    def decide(self, dependencies: Sequence[Dependency]) -> State:
+        """Return the worst trouble. They only work if all of them are measured."""
+        live = [dependency for dependency in dependencies if dependency.agreement.environments]
+        if not live:
+            return PLANNED
+        watched = [dependency for dependency in live if self._is_watched(dependency.agreement)]
+        if not watched:
+            names: dict[int, str] = {}
+            for dependency in live:
+                names |= {environment.id: environment.name for environment in dependency.agreement.environments}
+            return State("unknown", f"Only in {join_words(names.values())}")
+        troubles = []
+        rates = {}
+        is_complete = True
+        for dependency in watched:
+            slug = dependency.agreement.slug
+            readings = self._list_readings(dependency)
+            may_be_queued = dependency.is_message or not dependency.agreement.topics
+            dead_letters = self.health[slug].dead_letters if may_be_queued else 0
+            if trouble := status.find_trouble(self.rows[slug], Health(readings, dead_letters)):
+                troubles.append(trouble)
+            if not readings or not all(reading.is_known for reading in readings):
+                is_complete = False
+            for reading in readings:
+                if reading.is_known:
+                    rates[reading.environment_id, reading.pair or (slug, reading.contract)] = reading.calls_per_minute
+        load = sum(max(round(rate), 1) for rate in rates.values() if rate)
+        if troubles:
+            worst = min(troubles, key=lambda trouble: status.TONES.index(trouble.tone))
+            return State("bad" if worst.tone == "outage" else "warn", worst.text, load)
+        if load:
+            return State("good", "Works" if is_complete else "Works where measured", load)
+        return State("unknown", "No calls") if is_complete else NOT_MEASURED
+
+    def _is_watched(self, agreement: Agreement) -> bool:
+        return bool(self.environment) or any(environment.is_production for environment in agreement.environments)
+
+    def _list_readings(self, dependency: Dependency) -> list[Reading]:
+        served_in = {environment.id for environment in dependency.agreement.environments}
+        contracts = dependency.measured_contracts
+        readings = self.health[dependency.agreement.slug].readings
+        return [
+            reading for reading in readings if reading.contract in contracts and reading.environment_id in served_in
+        ]
+
+
+def list_failing_callers(environment: str = "") -> list[outages.Caller]:
+    """Return the failing calls of the whole company, the worst first."""
+    failing = []
+    for caller in outages.list_troubled_callers():
+        is_watched = caller.environment.slug == environment if environment else caller.environment.is_production
+        if is_watched and caller.reading.is_failing:
+            failing.append(caller)
+    return sorted(failing, key=lambda caller: caller.reading.rank, reverse=True)
