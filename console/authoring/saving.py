@@ -61,10 +61,6 @@ class SaveResult:
     was_merged: bool = False
 
 
-class DraftBusy(Conflict):
-    """Others saved the draft during each attempt to save."""
-
-
 class EditConflict(Exception):
     """Both sides changed the same fields, so the user has to choose."""
 
@@ -94,7 +90,7 @@ def save(work: SaveRequest) -> SaveResult:
             if merged.conflicts:
                 raise EditConflict(work, theirs, merged) from None
             etag, document, was_merged = theirs.etag, documents.dump(merged.record), True
-    raise DraftBusy("Others are saving this record right now.", "Save again in a moment.")
+    raise Conflict("Others are saving this record right now.", "Save again in a moment.")
 
 
 def unseal_conflict(draft: Revision, sealed: str, *, by: Person) -> EditConflict | None:

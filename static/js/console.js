@@ -1,5 +1,6 @@
 // Keyboard shortcuts, clickable rows, copy buttons and the rail. Every page works without this file.
-"use strict";
+
+import { isTyping } from "./typing.js";
 
 const queryAll = (selector, root = document) => [...root.querySelectorAll(selector)];
 
@@ -8,10 +9,6 @@ const shortcutPaths = {
   h: "/", i: "/integrations/", m: "/landscape/", s: "/systems/", p: "/problems/", l: "/problems/", d: "/dead-letters/", t: "/trail/", a: "/account/",
 };
 let prefixPressedAt = 0;
-
-function isTyping(target) {
-  return target.closest?.("input:not([type=checkbox]), textarea, select, [contenteditable]") !== null;
-}
 
 function openDialog(id) {
   const dialog = document.getElementById(id);

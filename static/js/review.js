@@ -1,6 +1,8 @@
 // The bar and the keys of a review: s signs, r replies or comments, v marks a section as viewed. The page works without
 // this file.
 
+import { isTyping } from "./typing.js";
+
 const findCurrentChange = () =>
   document.activeElement.closest("[data-change]") ?? document.querySelector("[data-change].is-at");
 

@@ -72,9 +72,9 @@ def test_the_field_that_is_clicked_after_a_paragraph_stays_open(visit):
 
 def test_a_duplicated_tab_asks_before_it_overwrites_and_a_reloaded_one_stays_itself(visit, picture):
     first, address = visit("ann", ""), "contracts.0.policy.timeouts.total_ms"
-    window_key = first.evaluate("editQueue.window")
+    window_key = first.evaluate("sessionStorage.window")
     first.reload()
-    assert first.evaluate("editQueue.window") == window_key
+    assert first.evaluate("sessionStorage.window") == window_key
     # This copies the tab's storage, as the browser's "Duplicate tab" does.
     with first.context.expect_page() as opened:
         first.evaluate(f"window.open('{DESIGN}')")

@@ -65,5 +65,7 @@ def test_the_late_answer_to_an_edit_does_not_hide_a_reply(visit):
     page.wait_for_selector("body[data-held]")
     thread.get_by_role("button", name="Reply").click()
     expect(thread.locator(".comment")).to_have_count(2)
-    page.evaluate("() => { release(); return syncing.running; }")
+    page.evaluate(
+        "import('/static/js/document/syncing.js').then(({ syncing }) => { release(); return syncing.running; })"
+    )
     assert thread.locator(".comment").count() == 2

@@ -1,5 +1,6 @@
 """The editor in a browser: it saves automatically, loses nothing, and two architects can write at the same time."""
 
+import json
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -7,12 +8,15 @@ from typing import Any
 
 import pytest
 from django.contrib.sessions.models import Session
+from django.core.management import call_command
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 from pytest_django.live_server_helper import LiveServer
 
-from registry.models import Event, Integration, Revision
+from registry.models import Event, Integration, Person, Revision
 from registry.services.authoring import integrations
 from tests import landscape
+from tests.console.browsing import browse
+from tests.console.document.blocks import Window
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.e2e.writing import Author, use_link
@@ -41,11 +45,13 @@ def visit(browser: Browser, draft: Revision, live_server: LiveServer) -> Iterato
     """`visit("ann", "overview")` returns a page in a new browser context in which ann has opened that block."""
     windows: list[WatchedContext] = []
 
-    def open_section(name: str, section: str, **options: Any) -> Page:
+    def open_section(name: str, section: str, serve_static: Any = None, **options: Any) -> Page:
         window = WatchedContext(browser, base_url=live_server.url, **options)
         windows.append(window)
         give_session(window.context, name, live_server.url)
         page = window.context.new_page()
+        if serve_static:
+            page.route("**/static/**", serve_static)
         page.goto(YAML if section == "yaml" else f"{DESIGN}?edit={section}" if section else DESIGN)
         return page
 
@@ -116,6 +122,33 @@ def test_yaml_typed_before_the_scripts_arrive_counts_as_unsaved(visit):
     with delay_scripts(page, YAML):
         find_field(page, "text").fill("sla: {rto: PT1H}")
     expect(find_status(page)).to_contain_text("Unsaved changes", use_inner_text=True)
+
+
+def test_new_rows_are_numbered_before_they_are_saved(visit):
+    page = visit("ann", "overview")
+    page.context.set_offline(True)
+    find_field(page, "overview.links.0.title").evaluate("entry => entry.closest('details')?.setAttribute('open', '')")
+    find_field(page, "overview.links.0.title").fill("Runbook")
+    expect(find_field(page, "overview.links.1.title")).to_have_accessible_name("Link 2: Title")
+
+
+def test_the_editor_works_with_the_hashed_files_of_production(visit, settings, tmp_path):
+    settings.STATIC_ROOT = tmp_path
+    settings.WHITENOISE_SKIP_COMPRESS_EXTENSIONS = ["js", "css", "map", "svg", "txt", "woff2"]
+    settings.STORAGES = settings.STORAGES | {"staticfiles": {"BACKEND": "server.static_files.Storage"}}
+    page_files = []
+
+    def serve(route):
+        page_files.append(route.request.url.partition("/static/")[2])
+        route.fulfill(path=tmp_path / page_files[-1])
+
+    call_command("collectstatic", interactive=False, verbosity=0)
+    page = visit("ann", "", serve_static=serve)
+    page.locator(".purpose").click()
+    find_field(page, "overview.purpose").fill("Hashed.")
+    expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
+    assert load_document()["overview"]["purpose"] == "Hashed."
+    assert set(page_files) <= set(json.loads((tmp_path / "staticfiles.json").read_text())["paths"].values())
 
 
 def test_invalid_values_are_reported_and_stay_in_the_form(visit: Callable[..., Page]) -> None:
@@ -228,10 +261,10 @@ def test_following_a_link_saves_first(visit: Callable[..., Page]) -> None:
     page.get_by_role("link", name="YAML", exact=True).click()
     expect(page.locator("#text")).to_have_value(re.compile("purpose: On the way out."))
     set_code(page.locator("#text"), page.locator("#text").input_value().replace("On the way out.", "And back."))
-    page.get_by_role("link", name="Document", exact=True).click()
-    expect(page.locator(".purpose")).to_have_text("And back.")
-    page.go_back()
-    page.go_back()
+    page.get_by_role("button", name="Save").click()
+    expect(page.locator("#flashes")).to_contain_text("Saved.")
+    while page.url.endswith(YAML):
+        page.go_back()
     expect(page.locator(".purpose")).to_have_text("And back.")
 
 
@@ -436,6 +469,45 @@ def test_oversized_form_is_reported_and_input_is_kept(visit: Callable[..., Page]
 # --- YAML -------------------------------------------------------------------------------------------------------------
 
 
+def leave_unsent_yaml(visit, their_field):
+    """Ann types a purpose and leaves. She returns after Ben has changed a field."""
+    page = visit("ann", "yaml")
+    questions = []
+    page.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.accept()))
+    text = page.locator("#text")
+    set_code(text, text.input_value().replace(load_document()["overview"]["purpose"], "Mine"))
+    page.get_by_role("link", name="Document", exact=True).click()
+    page.wait_for_url(f"**{DESIGN}")
+    assert questions == ["beforeunload"]
+    Window(browse(Person.objects.get(username="ben"))).type(their_field, "Theirs")
+    page.goto(YAML)
+    expect(text).to_have_value(re.compile("purpose: Mine"))
+    expect(find_status(page)).to_have_text("Unsaved changes", use_inner_text=True)
+    return page
+
+
+def test_unsent_yaml_returns_and_spares_what_a_colleague_has_saved_since(visit, picture):
+    page = leave_unsent_yaml(visit, "overview.project")
+    picture(page, "yaml-restored")
+    page.get_by_role("button", name="Save").click()
+    expect(page.locator("#flashes")).to_contain_text("Ben Osei also changed the draft.")
+    overview = load_document()["overview"]
+    assert (overview["purpose"], overview["project"]) == ("Mine", "Theirs")
+
+
+@pytest.mark.parametrize("buttons", [["Discard"], ["Save", "Keep all of theirs"]])
+def test_unsent_yaml_that_was_given_up_stays_away(visit, buttons):
+    page = leave_unsent_yaml(visit, "overview.purpose")
+    for button in buttons:
+        page.get_by_role("button", name=button).wait_for()
+        page.wait_for_load_state()
+        page.get_by_role("button", name=button).click()
+    expect(page.locator(".CodeMirror")).to_contain_text("purpose: Theirs")
+    page.reload()
+    expect(page.locator(".CodeMirror")).to_contain_text("purpose: Theirs")
+    expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
+
+
 def test_yaml_is_checked_while_typing_and_links_to_the_line(visit: Callable[..., Page]) -> None:
     page = visit("ann", "yaml")
     text = page.locator("#text")
@@ -448,7 +520,8 @@ def test_yaml_is_checked_while_typing_and_links_to_the_line(visit: Callable[...,
     expect(page.get_by_role("textbox", name="The record as YAML")).to_be_focused()
     assert "criticality: lowest" in read_selected_code(page)
     page.keyboard.press("Control+s")
-    expect(find_status(page)).to_contain_text("Not saved: 1 problem to fix first.")
+    expect(page.get_by_role("alert")).to_contain_text("Nothing was saved: 1 problem to fix first.")
+    expect(page.locator(".has-problem .CodeMirror-linenumber")).to_have_text(line)
     set_code(text, text.input_value().replace("lowest", "medium"))
     page.keyboard.press("Control+s")
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)

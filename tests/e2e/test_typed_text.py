@@ -39,7 +39,8 @@ def test_half_written_comments_outlive_other_controls(visit):
     page.locator(".comment-form").get_by_role("button", name="Discard").click()
     page.reload()
     expect(page.get_by_label("What needs to change")).to_have_value("Almost there")
-    assert page.evaluate(f"typedForms.listSubjects('{REVIEW.replace('review', 'threads')}')") == []
+    list_subjects = "async (action) => (await import('/static/js/typed.js')).typedForms.listSubjects(action)"
+    assert page.evaluate(list_subjects, REVIEW.replace("review", "threads")) == []
 
 
 def test_requesting_changes_asks_about_a_half_written_comment(visit):

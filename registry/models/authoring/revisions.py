@@ -4,7 +4,6 @@ from functools import cached_property
 
 from django.db import models
 from django.db.models import Q
-from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
 from registry.design.record.upgrades import FORMAT, upgrade
@@ -93,11 +92,6 @@ class Revision(models.Model):
     def etag(self) -> str:
         """The ETag a client must send to overwrite the version."""
         return f'"{self.lock_version}-{self.content_hash[:16]}"'
-
-    @property
-    def seconds_since_save(self) -> int:
-        """Seconds since the last save, for clients whose clock may be wrong."""
-        return int((timezone.now() - self.updated_at).total_seconds())
 
     @property
     def may_change(self) -> bool:

@@ -1,6 +1,8 @@
 // Finds the place in a value's typed text that a click on its drawn text means.
 
-globalThis.caret = {
+import { controls } from "./controls.js";
+
+export const caret = {
   // Returns null for a value that is typed anew rather than changed: a choice, a quantity or an answer.
   findOffset(value, x, y) {
     const { choices, isQuantity } = controls.describe(value);

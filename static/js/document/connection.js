@@ -1,6 +1,8 @@
 // The document's requests, and the line in the bar that says how they went.
 
-globalThis.connection = {
+import { documentPage } from "./reading.js";
+
+export const connection = {
   TROUBLES: {
     expired: "You are signed out.",
     foreign: "Your session changed in another window.",
@@ -43,24 +45,20 @@ globalThis.connection = {
     bar.lastElementChild.hidden = state !== "expired";
   },
 
-  // Says where this user is, and shows the others. Returns the state of the newest version, or nothing after an error.
+  // Says where this user is, and shows the others. The reply has the newest `version`, or the `state` of an error.
   async poll() {
     const { here, person } = documentPage.root.dataset;
-    if (!here) return undefined;
+    if (!here) return {};
     this.chapter = document.activeElement.closest("[data-chapter]")?.dataset.chapter ?? this.chapter ?? "overview";
     let reply = await this.request(here.replace(/overview\/here\/$/, `${this.chapter}/here/`));
     if (!reply.state && reply.person !== person)
       reply = { state: "foreign", message: `${reply.person} is signed in now.` };
-    if (reply.state === "expired" || reply.state === "foreign") {
-      syncing.trouble = reply;
-      syncing.showState();
-    }
-    if (reply.state) return undefined;
+    if (reply.state) return reply;
     this.token = reply.token;
     for (const field of document.querySelectorAll("[name='csrfmiddlewaretoken']")) field.value = reply.token;
     document.body.setAttribute("hx-headers", JSON.stringify({ "X-CSRFToken": reply.token }));
     const presence = document.getElementById("presence");
     if (presence && presence.innerHTML.trim() !== reply.others.trim()) presence.innerHTML = reply.others;
-    return reply.version;
+    return reply;
   },
 };

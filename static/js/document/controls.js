@@ -1,6 +1,6 @@
 // Builds the control for a value from what the page has, without a request.
 
-globalThis.controls = {
+export const controls = {
   catalog: JSON.parse(document.getElementById("field-descriptions")?.textContent ?? "{}"),
 
   create(tag, properties, ...children) {
@@ -21,6 +21,32 @@ globalThis.controls = {
     const { label } = this.describe(value);
     const row = value.closest("[data-row]");
     return row ? `${row.dataset.title}: ${label}` : label;
+  },
+
+  getText(value) {
+    return value.querySelector(".entry")?.value ?? value.dataset.text;
+  },
+
+  nameEntry(value) {
+    const entry = value.querySelector(".entry");
+    if (!entry) return;
+    const { address } = value.dataset;
+    Object.assign(entry, { id: `field-${address}`, name: address, ariaLabel: this.getLabel(value) });
+    // Whoever types a unit means that one.
+    const unit = value.querySelector(".unit");
+    if (unit) unit.hidden = /[\p{L}%"”?]\s*$/u.test(entry.value);
+  },
+
+  // Tells a screen reader that a value can be edited. A button would hide the links and the structure within it.
+  tellRole(value) {
+    if (value.field) {
+      for (const name of ["role", "aria-roledescription", "aria-label"]) value.removeAttribute(name);
+      return;
+    }
+    const hasStructure = value.matches(".is-code") || value.querySelector("a, summary, .free-text");
+    value.setAttribute("role", hasStructure ? "group" : "button");
+    value.setAttribute("aria-roledescription", value.matches(".is-blank, .is-new") ? "editable blank" : "editable");
+    if (value.matches(".is-new")) value.ariaLabel = this.describe(value).label;
   },
 
   // Returns a choice as people read it, and any other text as it is.

@@ -1,6 +1,13 @@
 // The edits that wait for their author. They stay in view at the foot of the window, each with its text.
 
-globalThis.decisions = {
+import { unsentText } from "../unsent-text.js";
+import { controls } from "./controls.js";
+import { editQueue } from "./edit-queue.js";
+import { fields } from "./fields.js";
+import { pastedHtml } from "./pasted-html.js";
+import { documentPage } from "./reading.js";
+
+export const decisions = {
   box: document.getElementById("decisions"),
 
   show() {
@@ -47,7 +54,7 @@ globalThis.decisions = {
     const line = controls.create("div", { className: `decision is-${reason}` }, sentence);
     // An insertion's text is only the checksum of its values.
     const hasText = edit.typed || (edit.text && edit.verb !== "insert");
-    if (hasText) line.append(quote(edit.typed?.text ?? prose.toPlainText(edit.text)));
+    if (hasText) line.append(quote(edit.typed?.text ?? pastedHtml.toPlainText(edit.text)));
     if (reason === "clash") {
       const keepMine = () => this.resend(edit, { typed: { ...edit.typed, seen: theirs } });
       line.append(offer("Keep mine", keepMine), quote(theirs), offer("Keep theirs"));
@@ -69,7 +76,7 @@ globalThis.decisions = {
     } else if (reason === "gone") {
       line.append(offer("Bring it back, with my text", () => this.resend(edit, { verb: "revive", place })));
     } else if (reason !== "unreadable") {
-      line.append(offer("Try again", () => this.resend(edit, { seen_edits: syncing.seenEdits })));
+      line.append(offer("Try again", () => this.resend(edit, { seen_edits: documentPage.seenEdits })));
     }
     line.append(offer("Discard"));
     return line;
@@ -117,7 +124,7 @@ globalThis.decisions = {
     const value = edit.typed && fields.find(edit.typed.place);
     if (value) fields.leave(value);
     else document.getElementById("document").focus({ preventScroll: true });
-    syncing.send();
+    document.dispatchEvent(new Event("document:decided"));
   },
 
   resend({ typed, verb, place, text, label, turn, seen_edits }, changes) {

@@ -1,7 +1,10 @@
 // The edits that the registry hasn't confirmed, in their order. They survive a reload. *Saved* means that there is none.
 // An edit has either the `typed` text of one value, or the `verb` of a button. With a `problem`, it waits for its author.
 
-globalThis.editQueue = {
+import { unsentText } from "../unsent-text.js";
+import { documentPage } from "./reading.js";
+
+export const editQueue = {
   MAX_BATCH: 20,
   MAX_BATCH_LENGTH: 400000,
   MAX_UNASKED_AGE_MS: 3600000,

@@ -1,7 +1,15 @@
 // Turns a value into a field, and back. A field stays while it has the focus or text that isn't saved.
 // `value.field` has the text that the person saw, and the `content` that the value gets back afterwards.
 
-globalThis.fields = {
+import { codeEditors } from "../code-editor.js";
+import { connection } from "./connection.js";
+import { controls } from "./controls.js";
+import { editQueue } from "./edit-queue.js";
+import { morph } from "./morph.js";
+import { documentPage } from "./reading.js";
+import { rows } from "./rows.js";
+
+export const fields = {
   values: new Set(),
 
   find(place, root = documentPage.root) {
@@ -11,10 +19,6 @@ globalThis.fields = {
   get focused() {
     const value = document.activeElement.closest("[data-place]");
     return value?.field && value !== document.activeElement ? value : null;
-  },
-
-  getText(value) {
-    return value.querySelector(".entry")?.value ?? value.dataset.text;
   },
 
   isInUse(value) {
@@ -33,27 +37,15 @@ globalThis.fields = {
     if (!value.field) {
       value.field = { seen: value.dataset.text };
       this.values.add(value);
-      this.tellRole(value);
+      controls.tellRole(value);
       if (!value.querySelector(".entry")) this.insertEntry(value);
     }
     return value.querySelector(".entry");
   },
 
-  // Tells a screen reader that a value can be edited. A button would hide the links and the structure within it.
-  tellRole(value) {
-    if (value.field) {
-      for (const name of ["role", "aria-roledescription", "aria-label"]) value.removeAttribute(name);
-      return;
-    }
-    const hasStructure = value.matches(".is-code") || value.querySelector("a, summary, .free-text");
-    value.setAttribute("role", hasStructure ? "group" : "button");
-    value.setAttribute("aria-roledescription", value.matches(".is-blank, .is-new") ? "editable blank" : "editable");
-    if (value.matches(".is-new")) value.ariaLabel = controls.describe(value).label;
-  },
-
   tellRoles() {
     if (!("sheet" in documentPage.root.dataset)) return;
-    for (const value of documentPage.root.querySelectorAll(".value[data-place]:not([role])")) this.tellRole(value);
+    for (const value of documentPage.root.querySelectorAll(".value[data-place]:not([role])")) controls.tellRole(value);
   },
 
   insertEntry(value) {
@@ -68,17 +60,7 @@ globalThis.fields = {
     else value.replaceChildren(entry);
     if (unit) value.append(controls.create("span", { className: "unit" }, `\u00a0${unit}`));
     controls.setText(entry, value.dataset.text);
-    this.nameEntry(value);
-  },
-
-  nameEntry(value) {
-    const entry = value.querySelector(".entry");
-    if (!entry) return;
-    const { address } = value.dataset;
-    Object.assign(entry, { id: `field-${address}`, name: address, ariaLabel: controls.getLabel(value) });
-    // Whoever types a unit means that one.
-    const unit = value.querySelector(".unit");
-    if (unit) unit.hidden = /[\p{L}%"”?]\s*$/u.test(entry.value);
+    controls.nameEntry(value);
   },
 
   focus(value) {
@@ -108,7 +90,7 @@ globalThis.fields = {
   },
 
   // Puts what the field holds now into the queue.
-  record(value, text = this.getText(value)) {
+  record(value, text = controls.getText(value)) {
     const row = value.closest("tr");
     if (row?.matches(".is-new")) rows.claim(row);
     const typed = {
@@ -121,7 +103,7 @@ globalThis.fields = {
     value.field.turn ??= editQueue.createKey();
     value.field.label ??= this.nameInDocument(value);
     editQueue.type(typed, value.field.turn, value.field.label);
-    this.nameEntry(value);
+    controls.nameEntry(value);
   },
 
   nameInDocument(value) {
@@ -132,7 +114,7 @@ globalThis.fields = {
   tidy() {
     let hasClosed = false;
     for (const value of this.values) {
-      if (value.isConnected && this.isInUse(value)) this.nameEntry(value);
+      if (value.isConnected && this.isInUse(value)) controls.nameEntry(value);
       else {
         this.close(value);
         hasClosed = true;
@@ -148,7 +130,7 @@ globalThis.fields = {
       if (!value || value === this.focused) continue;
       controls.setText(this.open(value), typed.text);
       value.field.seen = typed.seen;
-      this.nameEntry(value);
+      controls.nameEntry(value);
     }
     rows.tidy();
     this.tellRoles();

@@ -1,6 +1,8 @@
 // Moves each remark and comment level with its value, or below the one above it, and marks that value.
 
-globalThis.margin = {
+import { documentPage } from "./reading.js";
+
+export const margin = {
   GAP: 8,
   ITEMS: ":is(.block-remarks, .block-threads, .comment-forms) > :not(.is-count)",
   watcher: new ResizeObserver(() => requestAnimationFrame(() => margin.align())),

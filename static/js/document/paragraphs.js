@@ -1,6 +1,11 @@
 // The field for a new paragraph below a block. It is there at once, and is added when it is left.
 
-globalThis.paragraphs = {
+import { typedForms } from "../typed.js";
+import { fields } from "./fields.js";
+import { prose } from "./prose.js";
+import { documentPage } from "./reading.js";
+
+export const paragraphs = {
   // Returns its text area, or nothing if the block takes no paragraph.
   open(block) {
     const holder = block?.querySelector(".paragraph-forms");
@@ -27,16 +32,6 @@ globalThis.paragraphs = {
     else this.close(form);
   },
 };
-
-document.addEventListener("click", ({ target }) => {
-  const block = target.closest("[data-block]");
-  if (target.matches("[data-explains]")) paragraphs.open(block).focus();
-  if (target.matches("[data-removes]")) {
-    fields.leave(block);
-    if (target.value === "delete") writing.deleteItem(block.dataset.block);
-    else writing.act(target.value, block.dataset.block);
-  }
-});
 
 document.addEventListener("focusout", ({ target }) => {
   const form = target.closest(".new-paragraph");

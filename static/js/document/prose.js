@@ -1,30 +1,18 @@
 // What is pasted into Markdown: text with its structure, and pictures. Plain text arrives at once, so none is lost.
 
-globalThis.prose = {
-  MARK: "<!--clipboard-->",
+import { connection } from "./connection.js";
+import { controls } from "./controls.js";
+import { editQueue } from "./edit-queue.js";
+import { fields } from "./fields.js";
+import { pastedHtml } from "./pasted-html.js";
+import { documentPage } from "./reading.js";
+import { remark } from "./remarks.js";
+import { syncing } from "./syncing.js";
+
+export const prose = {
   STRUCTURE: "table, li, h1, h2, h3, h4, h5, h6, a[href], b, strong, i, em, img, code, [data-style*=mso-list]",
   // A promise while the registry converts or stores something.
   pasting: null,
-
-  // Styles are renamed first, because the page's policy reports each one, even outside the page.
-  parse(html) {
-    const inertHtml = html.replace(/<style[\s\S]*?<\/style>|<base\b[^>]*>/gi, "").replace(/\sstyle=/gi, " data-style=");
-    return new DOMParser().parseFromString(inertHtml, "text/html").body;
-  },
-
-  toPlainText(text) {
-    return text.startsWith(this.MARK) ? this.parse(text.replace(/<\/t[dh]>/gi, " $&")).textContent : text;
-  },
-
-  // Returns the HTML of a table whose plain text has lost its rows, as it does where cells hold paragraphs.
-  readTable(clipboard) {
-    const html = clipboard.getData("text/html");
-    const table = this.parse(html).querySelector("table");
-    if (!table || table.querySelectorAll("td, th").length < 2) return "";
-    const lines = clipboard.getData("text/plain").trim().split("\n");
-    const hasSameRows = lines.length === table.rows.length && lines.every((line) => line.includes("\t"));
-    return hasSameRows && !table.querySelector("th, [rowspan], [colspan]") ? "" : this.MARK + html;
-  },
 
   async send(content) {
     const request = connection.request(`${documentPage.root.dataset.url}paste/`, content);
@@ -46,7 +34,7 @@ globalThis.prose = {
       controls.replaceText(textarea, `![](${name})\n`);
     }
     const reply = await this.send(content);
-    if (reply.state) writing.remark(`The picture was not attached. ${reply.message}`);
+    if (reply.state) remark(`The picture was not attached. ${reply.message}`);
     else syncing.ask("news");
   },
 
@@ -60,7 +48,7 @@ globalThis.prose = {
     const value = !textarea.isConnected && place && fields.find(place);
     const entry = value ? fields.open(value) : textarea;
     if (!markdown || !entry.isConnected || !entry.value.startsWith(plainText, start)) {
-      writing.remark(`Pasted as plain text. ${message ?? ""}`);
+      remark(`Pasted as plain text. ${message ?? ""}`);
       syncing.refresh();
       return;
     }
@@ -70,7 +58,7 @@ globalThis.prose = {
     controls.replaceText(entry, text, start, end);
     const follow = (position) => (position < end ? position : position + text.length - plainText.length);
     entry.setSelectionRange(follow(selectionStart), follow(selectionEnd));
-    writing.remark(remarks.join(" "));
+    remark(remarks.join(" "));
   },
 
   // A table or a list needs empty lines around it.
@@ -86,7 +74,7 @@ globalThis.prose = {
     const html = event.type === "paste" ? transfer.getData("text/html") : "";
     const pictures = [...transfer.files].filter(({ type }) => type.startsWith("image/"));
     if (pictures.length && !(html && plainText)) this.addPictures(event.target, pictures);
-    else if (this.parse(html).querySelector(this.STRUCTURE)) this.pasteHtml(event.target, html, plainText);
+    else if (pastedHtml.parse(html).querySelector(this.STRUCTURE)) this.pasteHtml(event.target, html, plainText);
     else return;
     event.preventDefault();
   },

@@ -1,6 +1,10 @@
 // The document for every reader: redraws it in place, unfolds items of long lists, and links to values.
 
-globalThis.documentPage = {
+import { isTyping } from "../typing.js";
+import { controls } from "./controls.js";
+import { morph } from "./morph.js";
+
+export const documentPage = {
   root: document.getElementById("document-page"),
   unfolded: new Set(new URLSearchParams(location.search).getAll("show")),
   pressCount: 0,
@@ -10,6 +14,11 @@ globalThis.documentPage = {
     if (this.root.dataset.revision) url.searchParams.set("revision", this.root.dataset.revision);
     for (const pointer of this.unfolded) url.searchParams.append("show", pointer);
     return url;
+  },
+
+  get seenEdits() {
+    const [state, , editCount] = this.root.dataset.state.split(" ");
+    return state === "draft" ? Number(editCount) : 0;
   },
 
   // Only the last items stay unfolded, because an address has a limited length.
@@ -171,7 +180,7 @@ document.addEventListener("mouseover", ({ target }) => {
   addLink("Link");
   if (documentPage.root.dataset.commentUrl) addLink("Comment").dataset.commentsOn = decodeURIComponent(value.id);
   value.append(links);
-  for (const changed of [previous, value]) if (changed?.hasAttribute("role")) fields.tellRole(changed);
+  for (const changed of [previous, value]) if (changed?.hasAttribute("role")) controls.tellRole(changed);
 });
 
 // Paper has no folds. Printing doesn't wait for a promise, so this request blocks.

@@ -1,6 +1,10 @@
 // The rows that only this page has: new ones that aren't saved yet, and deleted ones in which someone still types.
 
-globalThis.rows = {
+import { controls } from "./controls.js";
+import { editQueue } from "./edit-queue.js";
+import { documentPage } from "./reading.js";
+
+export const rows = {
   find(place, root = documentPage.root) {
     return root.querySelector(`[data-row="${place}"]`);
   },
@@ -53,20 +57,23 @@ globalThis.rows = {
   },
 
   renumber(body) {
+    for (const row of body.querySelectorAll("tr:is(.is-new, .is-unsaved)")) {
+      row.dataset.title = row.dataset.title.replace(/ \d+$/, ` ${row.sectionRowIndex + 1}`);
+    }
     for (const value of body.querySelectorAll("[data-place]")) {
       const position = value.closest("tr").sectionRowIndex;
       value.dataset.address = value.dataset.address.replace(/\d+(?=\.\w+$)/, position);
-      fields.nameEntry(value);
+      controls.nameEntry(value);
     }
   },
 
   // Gives each row with a field in use a place in a fresh drawing that lacks it.
-  keepInUse(element, fresh) {
+  keepInUse(element, fresh, isValueInUse) {
     for (const row of element.querySelectorAll("tr[data-row]:has(.entry)")) {
-      const isInUse = [...row.querySelectorAll("[data-place]")].some((value) => fields.isInUse(value));
+      const isInUse = [...row.querySelectorAll("[data-place]")].some(isValueInUse);
       const body = fresh.querySelector(`[data-list="${this.getOuterPlace(row.dataset.row)}"] tbody`);
       if (!isInUse || !body || this.find(row.dataset.row, body)) continue;
-      const isBlank = [...row.querySelectorAll("[data-place]")].every((value) => !fields.getText(value));
+      const isBlank = [...row.querySelectorAll("[data-place]")].every((value) => !controls.getText(value));
       if (!row.matches(".is-unsaved")) row.className = isBlank ? "is-unsaved" : "is-gone";
       const copy = Object.assign(row.cloneNode(true), { keepsOldContent: true });
       let above = row.previousElementSibling;

@@ -1,6 +1,15 @@
 // Sends the queue, one request at a time, and draws what has changed on the way back.
 
-globalThis.syncing = {
+import { connection } from "./connection.js";
+import { decisions } from "./decisions.js";
+import { editQueue } from "./edit-queue.js";
+import { fields } from "./fields.js";
+import { morph } from "./morph.js";
+import { documentPage } from "./reading.js";
+import { remark } from "./remarks.js";
+import { rows } from "./rows.js";
+
+export const syncing = {
   MAX_RETRY_MS: 15000,
   MAX_SERVER_ERRORS: 4,
   // The place of the block that shows all its fields.
@@ -9,11 +18,6 @@ globalThis.syncing = {
   wishes: new Set(),
   failureCount: 0,
   trouble: null,
-
-  get seenEdits() {
-    const [state, , editCount] = documentPage.root.dataset.state.split(" ");
-    return state === "draft" ? Number(editCount) : 0;
-  },
 
   get hasTypedLine() {
     return documentPage.root.querySelector(".add-line .entry:not(:placeholder-shown)") !== null;
@@ -43,18 +47,18 @@ globalThis.syncing = {
     try {
       // Edits of the same moment go together.
       await null;
-      while (this.hasWork() && (await this.exchange()));
+      while (true) {
+        editQueue.dropSettledElsewhere();
+        this.undoWaitingEdits();
+        if (!editQueue.ready.length && !this.wishes.size) break;
+        const wasAnswered = await this.exchange();
+        if (!wasAnswered) break;
+      }
     } finally {
       this.running = null;
       this.refresh();
       delete document.body.dataset.busy;
     }
-  },
-
-  hasWork() {
-    editQueue.dropSettledElsewhere();
-    this.undoWaitingEdits();
-    return editQueue.ready.length > 0 || this.wishes.size > 0;
   },
 
   // If the last edit wasn't saved, undoing it is all that an undo does.
@@ -64,7 +68,7 @@ globalThis.syncing = {
     if (!undone || undone.pastedInto) return;
     editQueue.remove(undo);
     editQueue.remove(undone);
-    writing.remark(`Undone: ${undone.label}.`);
+    remark(`Undone: ${undone.label}.`);
   },
 
   // Returns whether the registry has answered.
@@ -88,7 +92,11 @@ globalThis.syncing = {
       fields.keepFocus(() => this.draw(reply));
       this.refresh();
     });
-    for (const [index, edit] of batch.entries()) writing.followOutcome(edit, reply.outcomes[index]);
+    for (const [index, edit] of batch.entries()) {
+      document.dispatchEvent(
+        new CustomEvent("document:answered", { detail: { edit, outcome: reply.outcomes[index] } }),
+      );
+    }
     return true;
   },
 
@@ -116,7 +124,7 @@ globalThis.syncing = {
     }
     this.wishes = new Set([...wishes, ...this.wishes]);
     this.trouble = reply;
-    if (reply.state === "foreign") await connection.poll();
+    if (reply.state === "foreign") await this.poll();
     this.retryTimer = setTimeout(() => this.send(), Math.min(500 * 2 ** this.failureCount, this.MAX_RETRY_MS));
     return false;
   },
@@ -183,7 +191,7 @@ globalThis.syncing = {
 
   replace(element, fresh) {
     rows.addButtons(fresh);
-    rows.keepInUse(element, fresh);
+    rows.keepInUse(element, fresh, (value) => fields.isInUse(value));
     documentPage.morph(element, fresh);
   },
 
@@ -222,8 +230,18 @@ globalThis.syncing = {
     else connection.show("saved", this.hasSaved ? "Saved" : "");
   },
 
+  // Returns the state of the newest version, or nothing after an error.
+  async poll() {
+    const reply = await connection.poll();
+    if (reply.state === "expired" || reply.state === "foreign") {
+      this.trouble = reply;
+      this.showState();
+    }
+    return reply.version;
+  },
+
   async followOthers() {
-    const version = await connection.poll();
+    const version = await this.poll();
     if (version && (version !== documentPage.root.dataset.state || this.trouble)) await this.ask("news");
   },
 };

@@ -1,6 +1,19 @@
 // Click a value and type: turns clicks, typing and buttons into edits.
 
-globalThis.writing = {
+import { unsentText } from "../unsent-text.js";
+import { caret } from "./caret.js";
+import { controls } from "./controls.js";
+import { decisions } from "./decisions.js";
+import { editQueue } from "./edit-queue.js";
+import { fields } from "./fields.js";
+import { paragraphs } from "./paragraphs.js";
+import { prose } from "./prose.js";
+import { documentPage } from "./reading.js";
+import { remark } from "./remarks.js";
+import { rows } from "./rows.js";
+import { syncing } from "./syncing.js";
+
+export const writing = {
   PAUSE_MS: 1500,
   CHOICE_PAUSE_MS: 400,
   POLL_MS: 8000,
@@ -92,12 +105,12 @@ globalThis.writing = {
     if (fields.focused && !["up", "down", "copy", "delete", "explain"].includes(verb)) fields.leave(fields.focused);
     if (fields.focused) fields.focused.field.turn = null;
     const facts = {
-      seen_edits: fields.hasOlderText(verb === "paste" ? rows.activeList : place) ? 0 : syncing.seenEdits,
+      seen_edits: fields.hasOlderText(verb === "paste" ? rows.activeList : place) ? 0 : documentPage.seenEdits,
       follows: unsentText.inTab.read("last-edit"),
       inputCount: this.inputCount,
     };
     editQueue.add({ verb, place, text: text.toWellFormed(), label, ...facts });
-    this.remark("");
+    remark("");
     // Whoever types ahead for the new item would press its button again with each space.
     const button = document.activeElement.closest("button");
     if (button && (verb === "add" || verb === "copy")) fields.leave(button.form);
@@ -119,16 +132,8 @@ globalThis.writing = {
     return `${help}\nNo value? Type none, not known, or the other party decides.`.trim();
   },
 
-  remark(text) {
-    const line = document.getElementById("edit-remarks");
-    line.replaceChildren(text);
-    if (!text) return;
-    const close = () => line.replaceChildren();
-    line.append(controls.create("button", { className: "button is-small is-quiet", onclick: close }, "Close"));
-  },
-
   followOutcome(edit, { remarks, focus, opens, refusal }) {
-    if (remarks.length) this.remark(remarks.join(" "));
+    if (remarks.length) remark(remarks.join(" "));
     if (refusal && edit.verb === "add") this.returnLine(edit, refusal);
     if (opens) documentPage.keepUnfolded(focus);
     if (!focus || edit.isAdopted || edit.inputCount !== this.inputCount) return;
@@ -242,6 +247,16 @@ for (const type of ["pointerdown", "keydown", "beforeinput"]) {
 
 addEventListener("pointerdown", ({ pageX, pageY }) => Object.assign(writing, { press: { pageX, pageY } }), true);
 
+document.addEventListener("click", ({ target }) => {
+  const block = target.closest("[data-block]");
+  if (target.matches("[data-explains]")) paragraphs.open(block).focus();
+  if (target.matches("[data-removes]")) {
+    fields.leave(block);
+    if (target.value === "delete") writing.deleteItem(block.dataset.block);
+    else writing.act(target.value, block.dataset.block);
+  }
+});
+
 document.addEventListener("click", (event) => {
   const { target } = event;
   if (!("sheet" in documentPage.root.dataset) || event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -320,6 +335,12 @@ document.addEventListener("input", ({ target }) => {
   writing.pauseTimer = setTimeout(saveAtRest, target.options ? writing.CHOICE_PAUSE_MS : writing.PAUSE_MS);
 });
 
+document.addEventListener("document:answered", ({ detail }) => writing.followOutcome(detail.edit, detail.outcome));
+document.addEventListener("document:decided", () => syncing.send());
+document.addEventListener("document:commented", ({ target }) => {
+  // An answer that is on its way may show the block without this comment.
+  if (syncing.running) syncing.ask(target.closest(".doc-block").dataset.block);
+});
 document.addEventListener("visibilitychange", () => (document.hidden ? syncing.flush() : syncing.followOthers()));
 addEventListener("online", () => syncing.send());
 addEventListener("focus", () => syncing.trouble && syncing.followOthers());
@@ -340,4 +361,4 @@ editQueue.load();
 decisions.adoptOldForms();
 for (const block of documentPage.root.querySelectorAll(".is-open")) writing.adoptForm(block);
 syncing.send();
-connection.poll();
+syncing.poll();

@@ -61,6 +61,8 @@ OPEN_OFFER = """() => {
     return [...button.form.querySelector("tbody").rows].map((row) => [...row.cells].map((cell) => cell.textContent));
 }"""
 IS_STAYING = """async () => {
+    const { syncing } = await import("/static/js/document/syncing.js");
+    const { writing } = await import("/static/js/document/writing.js");
     await syncing.running;
     await new Promise((resolve) => setTimeout(resolve));
     return globalThis.isLeaving && writing.isSending;
@@ -262,7 +264,7 @@ class Person:
             stays = self.page.evaluate(IS_STAYING)
         if not stays:
             self.page.wait_for_function(
-                "() => !globalThis.isLeaving && globalThis.writing && document.readyState === 'complete'"
+                "() => !globalThis.isLeaving && globalThis.htmx && document.readyState === 'complete'"
             )
         suggestion.refresh_from_db()
         if suggestion.outcome:

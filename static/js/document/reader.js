@@ -1,0 +1,6 @@
+// What every reader of the document loads.
+
+import "./reading.js";
+import "./comments.js";
+import "./mentions.js";
+import "./margin.js";
