@@ -49,6 +49,8 @@ def list_controls(element):
 
 
 def get_type(control):
+    if control.get("type") == "text" and "hidden" in control.attrib:
+        return "hidden"
     return control.get("type", "text") if control.tag == "input" else control.tag
 
 
