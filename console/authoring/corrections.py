@@ -14,6 +14,7 @@ from console.forms.form_pages import FormData, Link
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.design.quantities.plurals import join_words
 from registry.models import Integration
 from registry.services.authoring import corrections
 from registry.support.errors import Conflict
@@ -59,7 +60,7 @@ def discard(request: PageRequest, slug: str) -> HttpResponse:
         messages.success(request, "The draft is discarded.")
         return redirect("integration", slug)
 
-    editors = ", ".join(row.person.name for row in draft.contributions.select_related("person")) or "nobody"
+    editors = join_words(row.person.name for row in draft.contributions.select_related("person")) or "nobody"
     context = {
         "title": "Discard the draft?",
         "lead": f"All changes since {in_force.version} are lost, and that can't be undone. It was edited by {editors}.",

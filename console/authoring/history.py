@@ -16,6 +16,7 @@ from console.forms.action_forms import EtagForm, FlagField, TextListField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Revision, Version
@@ -129,4 +130,4 @@ def _is_frozen(integration: Integration) -> bool:
 
 
 def _format_sections(sections: list[str]) -> str:
-    return ", ".join(labels.format_field(section).lower() for section in sections)
+    return join_words(labels.format_field(section).lower() for section in sections)

@@ -20,6 +20,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
+from registry.design.quantities.plurals import join_words
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
@@ -114,10 +115,10 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
     else:
         integration, additions = _create_from_template(answers, overview, known, get_user(request))
     if known and known.disputes:
-        subjects = ", ".join(known.disputes)
+        subjects = join_words(known.disputes)
         messages.warning(request, f"The other records disagree about: {subjects}. Check the values in this draft.")
     if additions:
-        messages.info(request, f"Added to the catalog: {', '.join(additions)}.")
+        messages.info(request, f"Added to the catalog: {join_words(additions)}.")
     is_servable = answers["address"] and answers["criticality"] and answers["start"] in ("rest", "grpc", "files")
     if is_servable and Organisation.load_review_mode() == ReviewMode.ALONE:
         return redirect(reverse("design", args=[integration.slug], query={"submit": "1"}))

@@ -6,6 +6,7 @@ from typing import Any
 
 from console.forms.sealing import seal, unseal
 from registry.design.merge import MergeResult, Side, merge
+from registry.design.quantities.plurals import join_words
 from registry.design.record import documents
 from registry.models import Person, Revision
 from registry.services.authoring import revisions
@@ -118,4 +119,4 @@ def _merge(
 def name_other_writers(draft: Revision, etag: str, *, by: Person) -> str:
     """Name the users who saved since this ETag, as the subject of a sentence."""
     names = revisions.list_other_editors(draft, etag, exclude=by)
-    return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]])) or "You, in another place,"
+    return join_words(names) or "You, in another place,"

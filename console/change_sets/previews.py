@@ -20,8 +20,8 @@ from console.requests import PageRequest
 from registry.access import permissions, scoping
 from registry.design.change_sets.edits import NO_ITEMS, Edit
 from registry.design.change_sets.summaries import SEPARATOR, Line, Summary
+from registry.design.record.field_names import name_path
 from registry.design.record.findings import Problem
-from registry.design.record.labels import format_path
 from registry.models import ChangeSet, ChangeSetEntry, Role
 from registry.services.accounts.identities import Identity
 from registry.services.change_sets import previews, reading
@@ -59,7 +59,7 @@ class Cell:
 
     @property
     def label(self) -> str:
-        return format_path(self.edit.path)
+        return name_path(self.edit.path)
 
     @property
     def place(self) -> str:

@@ -42,7 +42,8 @@ def new(request: PageRequest) -> HttpResponse:
     refusal = None
     if request.method == "POST":
         source = starting.Source(
-            fills_in=False, **{name: typed[name] for name in ("draft", "environment", "system", "successor", "rule")}
+            fills_in=False,
+            **{name: typed[name] for name in ("draft", "environment", "system", "successor", "rule")},
         )
         try:
             return redirect("change-set", starting.start_from(source, selection, by=by).pk)

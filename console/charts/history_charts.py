@@ -12,7 +12,7 @@ from django.utils import timezone
 from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.policy import CircuitBreaker
 from registry.design.record.sla import ServiceLevels
@@ -83,7 +83,7 @@ def build_context(
         "charts": [replace(chart, **headings.get(name, {})) for name, chart in charts.items()],
         "chart_names": " ".join(charts),
         "reading": reading,
-        "unmeasured": ", ".join(CHARTS[name].title.lower() for name in missing),
+        "unmeasured": join_words(CHARTS[name].title.lower() for name in missing),
         "lacks_reports": not {"lag", "letters"}.issuperset(missing),
         "lacks_broker": not {"lag", "letters"}.isdisjoint(missing),
         "periods": PERIODS,

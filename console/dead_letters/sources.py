@@ -27,6 +27,7 @@ from registry.dead_letters.content import contents, mask_check
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
+from registry.design.quantities.plurals import join_words
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.dead_letters.letters import select_undecided
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -176,7 +177,7 @@ def _describe_mask_problem(source: DeadLetterSource, old_masks: list[str], by: P
     unmatched = mask_check.list_unmatched(source.masked, samples)
     if not unmatched:
         return ""
-    names = ", ".join(f"“{name}”" for name in unmatched)
+    names = join_words(f"“{name}”" for name in unmatched)
     return f"Not found in the latest messages: {names}. A misspelt mask hides nothing."
 
 

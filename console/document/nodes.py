@@ -6,7 +6,8 @@ from typing import ClassVar
 
 from console.document.answered_places import AnsweredPlace
 from console.document.pickers import Names
-from registry.design.record import DesignRecord, labels
+from registry.design.record import DesignRecord
+from registry.design.record.field_names import find_name, name_path
 from registry.design.record.findings import Problem
 
 NEW_ROW = "~new"
@@ -81,7 +82,7 @@ class Node(AnsweredPlace):
     @property
     def label(self) -> str:
         if self.index is None:
-            return self.spec.heading
+            return find_name(self.pattern) or self.spec.heading
         if self.pattern == "answers.*" and self.stored.about:
             return f"{self.name_pointer(self.stored.about)} ({self.stored.text})"
         return f"{self.spec.label} {self.stored.item_key or self.index + 1}"
@@ -104,27 +105,38 @@ class Node(AnsweredPlace):
         """Name another place of the same record in the document's words."""
         node = self.root.find(pointer)
         if node is None or node.pattern.startswith(("notes", "answers")):
-            return labels.format_path(pointer)
-        if node.is_block:
-            return node.block_path
-        return f"{node.block_path}, {node.label_in_block}"
+            return name_path(pointer)
+        return node.full_name
+
+    @property
+    def full_name(self) -> str:
+        """What it is called away from its block."""
+        if self.is_block:
+            return self.block_path
+        if find_name(self.pattern) and self.find_block().index is None:
+            return self._add_contract(self.label_in_block)
+        return f"{self.block_path}, {self.label_in_block}"
 
     @property
     def block_path(self) -> str:
-        """The title of its block, with that of the contract if the record has several."""
-        block, contract = self.find_block(), self.contract
-        if contract and contract is not block and contract.parent and len(contract.parent.children) > 1:
-            return f"{contract.short_title}, {block.block_title}"
-        return block.block_title
+        return self._add_contract(self.find_block().block_title)
+
+    def _add_contract(self, name: str) -> str:
+        """Only a record with several contracts needs it."""
+        contract = self.contract
+        if contract and contract is not self.find_block() and contract.parent and len(contract.parent.children) > 1:
+            return f"{contract.short_title}, {name}"
+        return name
 
     @property
     def label_in_block(self) -> str:
         """The label with those of the rows and groups around it, such as "Response 201: Body schema"."""
         labels = [self.label]
+        named = (self, self.parent) if find_name(self.pattern) else (self,)
         for node in self.walk_up():
             if node.is_block:
                 break
-            if node is not self and node.spec.kind == "group":
+            if node not in named and node.spec.kind == "group":
                 labels.insert(0, node.label)
         return ": ".join(labels)
 
@@ -221,7 +233,7 @@ class Block:
 
     def name_change(self, part: Node, names: Names) -> str:
         """Name a place inside it for the list of changes."""
-        return f"{part.block_path}, {part.label_in_block}"
+        return part.full_name
 
     def list_risky_parts(self, node: Node) -> list[Node]:
         """Return what the list of changes names separately when the whole block is new."""

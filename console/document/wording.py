@@ -20,6 +20,13 @@ def format_waits(retry: Node) -> str:
     return _format_unbroken(retry["delays_ms"].spec, retry.stored.waits_ms())
 
 
+def format_applied_waits(retry: Node) -> str:
+    """Return the waits if they aren't the listed delays, as with fewer retries than delays."""
+    if retry["delays_ms"].is_stated and retry.stored.delays_ms != retry.stored.waits_ms():
+        return format_waits(retry)
+    return ""
+
+
 def _format_unbroken(spec: Spec, stored: object) -> str:
     """A line doesn't break between a number and its unit."""
     text = spec.format_value(stored)

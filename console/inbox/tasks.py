@@ -17,7 +17,7 @@ from console.problems import rows as problem_rows
 from console.templatetags.editing import as_text
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
-from registry.design.record.labels import format_path
+from registry.design.record.field_names import name_path
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, Review, Revision
 from registry.services.monitoring import outages
 from registry.support.shortening import shorten, widen
@@ -206,7 +206,7 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
             "",
             "hint",
             integration.name,
-            format_path(thread.path),
+            name_path(thread.path),
             f"{last.by.name}: {text}",
             f"{reverse(page, args=[integration.slug])}#thread-{thread.pk}",
             "Reply",

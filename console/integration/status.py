@@ -10,7 +10,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from console.icons import render_icon
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Integration, LivePeriod, Revision
 from registry.models.monitoring.health import Health, select_health
 from registry.models.sql import ExistsForRow
@@ -87,7 +87,7 @@ def render_versions(integration: Integration) -> SafeString:
     for live in integration.live:
         environments.setdefault(live["version"], []).append(live["name"])
     for version, names in environments.items():
-        state = "live" if len(environments) == 1 else f"live in {' and '.join(names)}"
+        state = "live" if len(environments) == 1 else f"live in {join_words(names)}"
         links.append((f"{design_url}?revision={version}", version, state))
     if in_force and in_force.version not in environments:
         state = "last approved" if integration.state == Integration.State.RETIRED else "approved"

@@ -1,12 +1,14 @@
-"""Live settings as tables, with one group per contract and part, and one line per value with its unit."""
+"""Live settings in one group per contract and part: sentences, and a line for each other or overridden value."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from console.live.sentences import write_sentences
 from registry.design.record import labels
 from registry.design.record.base import Part
 from registry.design.record.contracts import Contract
+from registry.design.record.field_names import name_field
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
 Settings = dict[str, Any]
@@ -33,6 +35,7 @@ class Group:
 
     title: str
     values: tuple[Value, ...]
+    sentences: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,14 +64,14 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
 def _iter_policy_groups(contract: Settings, designed: Settings) -> Iterator[Group]:
     for key in dict.fromkeys(("timeouts", *LIVE_PARTS)):
         if contract.get(key) or designed.get(key):
-            yield _build_group(labels.format_field(key), contract.get(key, {}), designed.get(key, {}))
+            yield _build_policy_group(labels.format_field(key), key, contract.get(key, {}), designed.get(key, {}))
     designed_operations = {_identify(operation): operation for operation in designed.get("operations", ())}
     for operation in contract.get("operations", ()):
         designed_operation = designed_operations.get(_identify(operation), {})
         for key in OPERATION_PARTS:
             if part := operation.get(key):
                 title = f"{operation.get('name', operation['path'])}: {labels.format_field(key).lower()}"
-                yield _build_group(title, part, designed_operation.get(key, {}))
+                yield _build_policy_group(title, key, part, designed_operation.get(key, {}))
 
 
 def _identify(operation: Settings) -> tuple[str | None, ...]:
@@ -85,11 +88,17 @@ def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
         yield Group("Errors", tuple(_build_error_value(row) for row in contract["errors"]))
 
 
-def _build_group(title: str, part: Settings, designed: Settings) -> Group:
+def _build_policy_group(title: str, key: str, part: Settings, designed: Settings) -> Group:
+    sentences, stated_names = write_sentences(key, part)
+    values = _build_group(title, part, designed, key).values
+    return Group(title, tuple(value for value in values if value.designed or value.name not in stated_names), sentences)
+
+
+def _build_group(title: str, part: Settings, designed: Settings, key: str = "") -> Group:
     values = []
     for name in sorted(part | designed, key=lambda name: _ORDER.index(name) if name in _ORDER else len(_ORDER)):
         text, designed_text = _format_value(part, name), _format_value(designed, name)
-        values.append(Value(labels.format_field(name), name, text, "" if text == designed_text else designed_text))
+        values.append(Value(name_field(f"{key}.{name}"), name, text, "" if text == designed_text else designed_text))
     return Group(title, tuple(values))
 
 

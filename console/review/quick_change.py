@@ -21,6 +21,7 @@ from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.overrides import patch_design, to_design_patch
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.record.policy import LIVE_PARTS
 from registry.models import Environment, Integration, Override, Revision
@@ -188,6 +189,6 @@ def _describe_scopes(form: PolicyForm) -> dict[str, str]:
     return {
         control: f"Changes only in {form.environment.name}, which has its own value."
         if form.environment.name in owner_names
-        else f"Doesn't change for {', '.join(map(str, owner_names))}."
+        else f"Doesn't change for {join_words(map(str, owner_names))}."
         for control, owner_names in keepers.items()
     }

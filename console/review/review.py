@@ -24,6 +24,7 @@ from registry.access import permissions, withholding
 from registry.access.permissions import RoleOffer
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
+from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import (
@@ -71,7 +72,7 @@ class RoleStatus:
     @property
     def waits_for(self) -> str:
         """The names of the people who can still sign for the role."""
-        return ", ".join(person.name for person in self.signers.people if person.pk not in self.signer_ids)
+        return join_words((person.name for person in self.signers.people if person.pk not in self.signer_ids), "or")
 
     @property
     def missing(self) -> int:

@@ -18,6 +18,7 @@ from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.design.quantities.plurals import join_words
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
@@ -177,11 +178,11 @@ def _describe_approval(last_sign_off: SignOff) -> str:
     if not held_slugs:
         promotions = PendingPromotion.objects.filter(revision=last_sign_off.review.revision_id)
         if waiting_names := sorted(promotions.values_list("environment__name", flat=True)):
-            return f"is approved. It is not yet served in {', '.join(waiting_names)}."
+            return f"is approved. It is not yet served in {join_words(waiting_names)}."
         return "is approved and served from now on."
     names = Environment.objects.filter(slug__in=held_slugs).values_list("name", flat=True)
     verb = "stays" if len(names) == 1 else "stay"
-    return f"is approved. It is not served in {', '.join(names)}, which {verb} rolled back."
+    return f"is approved. It is not served in {join_words(names)}, which {verb} rolled back."
 
 
 def _render_page(

@@ -26,6 +26,7 @@ from console.review import kept_defaults
 from registry.access import permissions
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
+from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.design.rules.texts import unread_text
 from registry.models import (
@@ -100,7 +101,7 @@ def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
         notice = f"Not submitted. {error.message} {error.fix}"
         return _render_submit_page(request, integration, draft, [], notice, status=409)
     other_signers = list_signers(review, review.minimums)[1:]
-    names = ", ".join(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
+    names = join_words(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
     message = f"Submitted. Waiting for signatures: {names}." if names else "Submitted."
     if signs and _has_confirmed(typed, review):
         messages.success(request, message)

@@ -27,6 +27,7 @@ register = template.Library()
 register.filter("pair_with", lambda headings, cells: zip(headings, cells, strict=True))
 register.filter("asks_for_safety", safety.is_asked)
 register.filter("has_retries", safety.has_retries)
+register.filter("applied_waits", wording.format_applied_waits)
 register.filter("waits", wording.format_waits)
 register.filter("explained_block", note_places.find_explained_block)
 register.filter("shared_headers", operation_headers.describe_shared)
@@ -158,10 +159,7 @@ def find_place(pointer: str, revision: Revision) -> str:
 
 @register.filter(name="pair_label")
 def format_pair_label(node: Node) -> str:
-    """The value brings its own unit, which also tells a rate limit from other settings."""
-    if ".rate_limit." in node.pattern and node.spec.unit:
-        return node.label.removesuffix(f" {node.spec.unit}")
-    return node.label_in_block.removesuffix(f" {node.spec.unit}").replace(": ", " › ")
+    return node.label_in_block.replace(": ", " › ")
 
 
 @register.filter

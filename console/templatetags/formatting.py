@@ -1,7 +1,7 @@
 """Template tags and filters that format states, times, durations and code."""
 
 import functools
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from typing import Any
 from urllib.parse import urlencode
@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from django import template
 from django.urls import reverse
 from django.utils import timezone
-from django.utils.html import format_html
+from django.utils.html import conditional_escape, format_html
 from django.utils.safestring import SafeString, mark_safe
 
 from console import icons
@@ -18,8 +18,10 @@ from console.dead_letters import redrive_progress, statuses
 from console.requests import PageRequest
 from console.text import highlight, visible_text
 from registry.design.compatibility import Effect
+from registry.design.quantities.plurals import join_words
 from registry.design.record import base, labels
 from registry.design.record.durations import UNIT_MS, format_amount
+from registry.design.record.field_names import name_field, rename_labels
 from registry.models import DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -29,6 +31,8 @@ register = template.Library()
 NOT_STATED = mark_safe('<span class="not-stated">Not stated<span class="yet"> yet</span></span>')
 
 register.simple_tag(icons.render_icon, name="icon")
+register.filter(name_field)
+register.filter(rename_labels)
 
 # State: (color, shape)
 _STATES = {
@@ -141,6 +145,18 @@ def not_stated() -> SafeString:
 def choice(value: str | None) -> str:
     """Return the label of a choice in a record."""
     return labels.format_choice(value) if value else ""
+
+
+@register.filter
+def listed(words: Iterable[object] | None, conjunction: str = "and") -> SafeString:
+    """Write a list as "A, B and C"."""
+    return SafeString(join_words((conditional_escape(str(word)) for word in words or ()), conjunction))
+
+
+@register.filter
+def separator(forloop: Mapping[str, int], conjunction: str = "and") -> str:
+    """Return what follows this item of a loop in "A, B and C"."""
+    return {0: "", 1: f" {conjunction} "}.get(forloop["revcounter0"], ", ")
 
 
 @register.filter

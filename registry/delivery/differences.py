@@ -6,6 +6,7 @@ from typing import Any
 
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord, labels
+from registry.design.record.field_names import rename_labels
 
 from .document import compile_settings
 
@@ -24,7 +25,7 @@ class SettingChange:
     @property
     def label(self) -> str:
         *groups, name = self.path
-        return " › ".join([*groups, labels.format_field(name)])
+        return rename_labels(" › ".join([*groups, labels.format_field(name)]))
 
     @property
     def before_text(self) -> str:

@@ -44,7 +44,7 @@ def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):
     approve("refunds", set_read(900))
     change_set = copy(set_read(1_500), ann)
     page = send_preview(ann, "check/")
-    assert len(list_boxes(page)) == 2 and "It has its own value: payments-api › Timeouts › Read." in text(page)
+    assert len(list_boxes(page)) == 2 and "It has its own value: payments-api › Read timeout." in text(page)
     records = browse(ann).get(f"/api/v1/change-sets/{change_set.pk}").json()["records"]
     assert [(row["integration"], row["state"]) for row in records if row["has_own_value"]] == [("refunds", "pending")]
     cells = list_cells(ann)
@@ -79,7 +79,7 @@ def test_signers_read_who_keeps_a_value_and_sign_only_what_they_saw(ann, zoe, ap
     page = text(open_page(zoe))
     assert "The same change in 3 records" in page and "No calls were counted" in page
     for owner in ("environment production", "operation create-payment"):
-        sentence = f"The {owner} keeps its own value (timeouts, read): 1.9 s."
+        sentence = f"The {owner} keeps its own value (read timeout): 1.9 s."
         assert f"refunds: {sentence}" in page
         assert sentence in text(browse(zoe).get("/integrations/refunds/review/"))
     steps.sign_all(zoe)
@@ -144,7 +144,7 @@ def test_an_own_value_that_changes_too_is_not_called_kept():
         return documents.parse({"contracts": [{"name": "api", "policy": policy}]})
 
     [sentence] = list_kept_values(build([429, 500], [500]), build([429, 503], [503]))
-    assert sentence == "The environment production gets its own value (retry, retry on statuses): 503."
+    assert sentence == "The environment production gets its own value (statuses to retry): 503."
 
 
 def test_an_unclear_list_is_typed_and_equal_edits_of_lists_are_one_change(ann, zoe, approve):
@@ -168,7 +168,7 @@ def test_an_unclear_list_is_typed_and_equal_edits_of_lists_are_one_change(ann, z
 def test_a_value_is_shown_once_beside_a_change_without_a_cell(ann):
     start(ann, values={"contracts[*].policy.timeouts.read_ms": 1_500, "overview.purpose": "Two\nlines"})
     page = text(open_page(ann))
-    assert (page.count("Timeouts › Read"), page.count("› Purpose")) == (3, 3)
+    assert (page.count("Read timeout"), page.count("› Purpose")) == (3, 3)
 
 
 def test_a_time_without_a_clear_unit_is_refused(ann):

@@ -31,7 +31,7 @@ def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_probl
 
 @pytest.mark.parametrize(
     ("name", "text", "label", "outcome"),
-    [("a.md", LIMITED, "Read: 9 s", "9 s"), ("a.proto", SHOP, "Catalog 1", "The chosen services.")],
+    [("a.md", LIMITED, "Read timeout: 9 s", "9 s"), ("a.proto", SHOP, "Catalog 1", "The chosen services.")],
     ids=["setting", "service"],
 )
 def test_a_tick_updates_the_preview_and_keeps_the_focus(

@@ -40,7 +40,7 @@ def test_a_timeout_is_changed_and_the_demo_s_reviewers_sign(visit: Callable[...,
     effort = Effort(page)
     page.get_by_role("link", name="Live settings").first.click()
     page.get_by_role("link", name="Change", exact=True).click()
-    page.get_by_label("Read", exact=True).fill("1800")
+    page.get_by_label("Read timeout", exact=True).fill("1800")
     expect(page.locator("#impact")).to_contain_text("1.8 s")
     page.get_by_label("Why").fill("The bank answers faster now")
     page.get_by_label("Confirm with your password").fill(files.load_password())

@@ -48,7 +48,7 @@ def stored_earlier(approved, catalog, ada, ann, withhold):
 
 def test_a_row_that_has_it_is_listed_and_saved_unchanged(stored_earlier, ada):
     client, url = browse(ada), "/systems/northwind-edi/edit/"
-    assert "Teams (1): Partners Systems (2): EDI, Old" in text(client.get("/withheld/"))
+    assert "Teams (1): Partners Systems (2): EDI and Old" in text(client.get("/withheld/"))
     assert "Invoices Northwind." in client.get(url).text
     client.post(url, {"slug": "northwind-edi", "name": "EDI", "vendor": "Acme", "description": "Invoices Northwind."})
     assert System.objects.get(vendor="Acme").description == "Invoices Northwind."

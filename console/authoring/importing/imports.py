@@ -27,7 +27,7 @@ from console.forms.numbers import parse_number
 from console.forms.uploads import read_upload
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings
@@ -142,7 +142,7 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
 def _create_each(request: PageRequest, previews: list[Preview]) -> HttpResponse:
     with transaction.atomic():
         names = [_create(preview, by=get_user(request)).name for preview in previews]
-    messages.success(request, f"Drafts were created from {previews[0].upload.filename}: {', '.join(names)}.")
+    messages.success(request, f"Drafts were created from {previews[0].upload.filename}: {join_words(names)}.")
     return redirect(reverse("integrations", query={"order": "-created"}))
 
 

@@ -6,10 +6,13 @@ from typing import Any
 
 from registry.design.record import DesignRecord, labels
 from registry.design.record.base import format_duration
+from registry.design.record.field_names import name_field
+from registry.design.record.policy import LIVE_PARTS
 from registry.formats.importers.base import Note, Setting
 from registry.formats.importers.descriptions.environments import guess_environment
 
-LABELS = {"path": "URL", "listed": "Delays in ms", "failure_percent": "Failures", "open_seconds": "Open for"}
+LABELS = {field: name_field(f"{key}.{field}") for key, part in LIVE_PARTS.items() for field in part.model_fields}
+LABELS |= {"path": "URL", "listed": "Delays in ms"}
 
 
 def describe_environments(record: DesignRecord, notes: Iterable[Note]) -> dict[str, list[str]]:

@@ -34,9 +34,7 @@ def name_changes(changes: list[Change], *roots: Node) -> str:
     """Name the first of an edit's changes, and count the others."""
     first, *others = _list_outermost(changes)
     [node] = list_changed_nodes([first], *roots)
-    name = node.block_path
-    if not node.is_block:
-        name += f", {node.label_in_block}"
+    name = node.full_name
     if is_about_item(first):
         if node.id != first["place"]:
             name += _find_key(changes, first["place"], node)

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.delivery.document import compile_settings
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, labels
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
@@ -28,7 +29,7 @@ def load_differences(integration: Integration, record: DesignRecord, content_has
             if is_served and live != _look_up(designed, path):
                 environments[address][_format(path[-1], live)].append(release.environment.name)
     return {
-        address: ";\n".join(f"live in {', '.join(names)}: {text}" for text, names in by_text.items())
+        address: ";\n".join(f"live in {join_words(names)}: {text}" for text, names in by_text.items())
         for address, by_text in environments.items()
     }
 

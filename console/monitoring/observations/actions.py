@@ -18,7 +18,7 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Integration, NameRule, Observation, Person, System, paginate
 from registry.services.monitoring.observations import adopting, drafts, name_rules
 from registry.services.monitoring.observations.entries import accept as accept_entry
@@ -137,7 +137,7 @@ def _start_designs(request: PageRequest, *, submits: bool) -> HttpResponse:
     _warn_about(request, errors)
     _warn_without_alert_route(request, drafted)
     if all_additions:
-        messages.info(request, f"Added to the catalog: {', '.join(all_additions)}.")
+        messages.info(request, f"Added to the catalog: {join_words(all_additions)}.")
     if len(drafted) == total == 1 and not submits:
         messages.success(request, "The observed values are in the draft. Add what else you know.")
         return redirect("design", drafted[0].slug)

@@ -10,6 +10,7 @@ from ..fields.specs import Spec, get_specs
 from ..record import DesignRecord, pointers
 from ..record.base import Part, holds_parts
 from ..record.contracts import Contract
+from ..record.field_names import rename_labels
 from ..record.parties import Party
 from .apis import format_route, index_contracts
 from .merging import is_unordered
@@ -25,7 +26,7 @@ class Line(NamedTuple):
     """For a URL, whose it is. Those of different providers are expected to differ."""
 
     def __str__(self) -> str:
-        return f"{self.label}: {self.before or 'not stated'} → {self.after or 'removed'}"
+        return f"{rename_labels(self.label)}: {self.before or 'not stated'} → {self.after or 'removed'}"
 
     @property
     def is_long(self) -> bool:

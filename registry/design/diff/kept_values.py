@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from ..fields.specs import get_specs
 from ..record import DesignRecord
 from ..record.base import Part
+from ..record.field_names import name_field
 from ..record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
 from .matching import match
 
@@ -26,7 +27,7 @@ def _compare(before: Policy, after: Policy) -> Iterator[str]:
             for owner, own_part in owners:
                 own_value = getattr(own_part, spec.name)
                 if old_value != new_value and own_value not in (None, (), new_value):
-                    setting = f"{part_type.TITLE}, {spec.label}".lower()
+                    setting = name_field(f"{part}.{spec.name}").lower()
                     verb = "keeps" if getattr(old_parts.get(owner), spec.name, None) == own_value else "gets"
                     yield f"{owner} {verb} its own value ({setting}): {spec.format_value(own_value)}."
 

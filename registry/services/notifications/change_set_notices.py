@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from django.utils import timezone
 
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.contracts import Deprecation
 from registry.models import (
     ChangeSet,
@@ -77,7 +77,7 @@ def notify_operation_deprecated(
     texts = {}
     for person in members:
         names = [own.name for own in integrations if may_open(person, build_path("design", own.slug))]
-        texts[person] = "\n".join([*lines, f"Your team uses it in: {', '.join(names)}"])
+        texts[person] = "\n".join([*lines, f"Your team uses it in: {join_words(names)}"])
     notify_each(texts, "operation.deprecated", f"Deprecated: {operation}", page)
 
 

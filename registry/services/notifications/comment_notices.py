@@ -4,7 +4,7 @@ import json
 
 from django.db.models import Q
 
-from registry.design.record.labels import format_path
+from registry.design.record.field_names import name_path
 from registry.models import (
     Comment,
     Contribution,
@@ -20,7 +20,7 @@ from registry.support.page_paths import build_path
 
 def notify_comment(thread: Thread, comment: Comment) -> None:
     comment_text = comment.text or "A value is proposed."
-    place = format_path(thread.path) if thread.path else "the whole record"
+    place = name_path(thread.path) if thread.path else "the whole record"
     text = f"{comment.by.name} wrote about {place}:\n\n{comment_text}"
     _notify_participants(thread.revision, [comment], text, by=comment.by)
 
@@ -29,7 +29,7 @@ def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) 
     """Send one notice about comments that were sent together."""
     count_text = "a comment" if len(comments) == 1 else f"{len(comments)} comments"
     comment_text = "\n\n".join(
-        f"{format_path(comment.thread.path)}: {comment.text or 'A value is proposed.'}" for comment in comments
+        f"{name_path(comment.thread.path)}: {comment.text or 'A value is proposed.'}" for comment in comments
     )
     _notify_participants(revision, comments, f"{by.name} sent {count_text}:\n\n{comment_text}", by=by)
 
@@ -59,7 +59,7 @@ def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *
     version_name = f"{revision.integration.name} {revision.version}"
     paragraphs = [f"{version_name} was approved before you sent these comments. Nobody else has read them."]
     for comment in comments:
-        paragraph = f"{format_path(comment.path)}: {comment.text}"
+        paragraph = f"{name_path(comment.path)}: {comment.text}"
         if comment.proposes:
             paragraph += f" (proposed: {json.dumps(comment.proposal, ensure_ascii=False)})"
         paragraphs.append(paragraph)

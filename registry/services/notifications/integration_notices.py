@@ -4,6 +4,7 @@ from datetime import date
 
 from django.db.models import Q
 
+from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding
 from registry.models import (
     Environment,
@@ -170,7 +171,7 @@ def notify_outage(integration: Integration, environment: Environment, text: str)
 
 def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
     source = job.source
-    text = f"{summary}\n\nFrom {source.place} to {', '.join(job.topics)}, in {source.broker.environment.name}."
+    text = f"{summary}\n\nFrom {source.place} to {join_words(job.topics)}, in {source.broker.environment.name}."
     notify([job.requested_by], kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
 
 

@@ -7,6 +7,7 @@ from django.utils import timezone
 
 from registry.access import scoping
 from registry.design.diff import Verdict
+from registry.design.quantities.plurals import join_words
 from registry.models import (
     Contribution,
     Environment,
@@ -142,11 +143,11 @@ def _describe_reach(revision: Revision, held_environments: list[Environment]) ->
     periods = LivePeriod.objects.now().filter(revision=revision).order_by("environment")
     pending = PendingPromotion.objects.filter(revision=revision).exclude(environment__in=held_environments)
     sentences = ["It is not live yet."]
-    if names := ", ".join(periods.values_list("environment__name", flat=True)):
+    if names := join_words(periods.values_list("environment__name", flat=True)):
         sentences = [f"It is live in {names}."]
-    if names := ", ".join(pending.order_by("environment").values_list("environment__name", flat=True)):
+    if names := join_words(pending.order_by("environment").values_list("environment__name", flat=True)):
         sentences.append(f"An approver has to promote it to {names}.")
-    if names := ", ".join(map(str, held_environments)):
+    if names := join_words(map(str, held_environments)):
         sentences.append(f"Its settings are not served where they were rolled back: {names}.")
     return " ".join(sentences)
 

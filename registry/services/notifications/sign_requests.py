@@ -9,7 +9,8 @@ from django.utils.text import Truncator
 from registry.design.change_sets.summaries import Line, Summary, summarize
 from registry.design.diff import Verdict
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
+from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.services.signers import find_deputies, get_signed_ids, list_signers
 
@@ -56,7 +57,7 @@ def summarize_review(review: Review, verdict: Verdict | None = None) -> Summary:
 def describe(requests: Sequence[Request]) -> str:
     roles = dict.fromkeys(request.role.label for request in requests)
     due_at = min(request.review.due_at for request in requests)
-    facts = [f"Your role: {', '.join(roles)}", f"Due: {due_at:%d %B %Y}", f"Breaking: {_describe_verdicts(requests)}"]
+    facts = [f"Your role: {join_words(roles)}", f"Due: {due_at:%d %B %Y}", f"Breaking: {_describe_verdicts(requests)}"]
     if outliers := [request.review.integration.name for request in requests if request.stands_out]:
         facts.append(f"Different from the other records: {format_names(outliers)}")
     changes: Counter[str] = Counter()
@@ -91,7 +92,7 @@ def _describe_verdicts(requests: Sequence[Request]) -> str:
 
 def _format_line(line: Line) -> str:
     if line.is_long or len(str(line)) > MAX_LINE_LENGTH:
-        return f"{line.label}: a long text, see the page"
+        return f"{rename_labels(line.label)}: a long text, see the page"
     return str(line)
 
 

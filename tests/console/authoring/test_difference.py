@@ -44,7 +44,7 @@ def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Clie
     assert list_changes(page) == list_changes(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
     assert list_changes(page) == [
         "Contract payments, Name: payments-api payments",
-        "Retries, Max retries: 2 5",
+        "Max retries: 2 5",
         "Overview, Purpose: Take the customer's money oncetwice when an order is placed.",
     ]
     assert "Worst-case time per call 6.6 s → 10 s (worse)" in text(page)

@@ -49,11 +49,11 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> I
 def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by_ann: Client) -> None:
     page = text(by_ann.get(HISTORY)).replace(" ,", ",")
     expected = (
-        "1.2 went live in Local, Staging, Production just now on approval Live now in Local, Staging, Production",
+        "1.2 went live in Local, Staging and Production just now on approval Live now in Local, Staging and Production",
         "1.2 was approved Review Compare with 1.0 just now Written by Ann Archer 1 change A longer RTO",
         "Signed by Ann Archer (author), Cora Cole (consumer team lead)",
         "1.1 was withdrawn Review Restore… just now by Ann Archer Too short Signed by Ann Archer (author, void)",
-        "1.0 went live in Local, Staging, Production just now on approval 1.0 was approved Review Restore…",
+        "1.0 went live in Local, Staging and Production just now on approval 1.0 was approved Review Restore…",
     )
     positions = [page.index(sentence) for sentence in expected]
     assert positions == sorted(positions)
@@ -71,7 +71,7 @@ def test_an_environment_shows_its_roll_backs_and_overrides(
     assert page.index("An override started in Staging") < page.index("Rolled back to 1.0 in Staging just now by Zoe")
     assert page.count("Live now in Staging") == 1
     assert "was approved" not in page
-    assert "Live now in Local, Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
+    assert "Live now in Local and Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
 
 
 @pytest.mark.slow

@@ -324,7 +324,7 @@ def test_revealing_an_unmasked_path_is_refused(letter: DeadLetter, oncall: Perso
 def test_list_of_revealable_values_is_limited(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.create_letter(source, body=json.dumps([{"email": n} for n in range(3_000)]).encode())
     page_text = text(get_letter_page(letter, oncall))
-    assert "The first 500 of 3,000 can be chosen here." in page_text
+    assert "Not all hidden values are shown. Show more" in page_text
 
 
 # --- what became of it ---------------------------------------------------------------------------------------------

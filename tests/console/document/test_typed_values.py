@@ -108,9 +108,9 @@ def test_an_unreadable_retry_setting_gets_a_fix(name, typed, message, fix):
         ("protocol", "pigeon", "“pigeon” is not one of the choices."),
         ("name", "!?", "Name is not a valid name. Use lower-case letters, digits, dots and hyphens"),
         ("idempotent", "maybe", "“maybe” is not one of the choices."),
-        ("expected_requests_per_minute", "many", "Expected requests per minute is not a whole number."),
+        ("expected_requests_per_minute", "many", "Expected load is not a whole number."),
         ("policy.retry.retry_on_statuses", "500, 9", "“9” is less than 100. Write 100 or more."),
-        ("policy.retry.multiplier", "1e5", "Multiplier is not a number."),
+        ("policy.retry.multiplier", "1e5", "Delay multiplier is not a number."),
         ("authentication.rotation_period", "quarterly", "4 hours or 7 days"),
         (
             "authentication.scopes",

@@ -56,7 +56,7 @@ def test_thread_waits_for_the_author_then_for_the_asker(
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, cora, paul)] == [1, 0, 0]
     page = get_home_page(ann)
     assert f'href="{REVIEW_URL}?version=0.1&amp;round=1&amp;since=0#thread-{thread.pk}"' in page.content.decode()
-    assert "payments-api › Retry › Max retries Cora Cole: Why so few?" in text(page)
+    assert "payments-api › Max retries Cora Cole: Why so few?" in text(page)
     threads.reply(thread, text="It is a pilot.", by=ann)
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, cora, paul)] == [0, 1, 0]
     threads.reply(thread, text="What of the provider?", by=paul)

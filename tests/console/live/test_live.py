@@ -124,7 +124,7 @@ def test_board_query_count_is_constant(send_report: Any, browse: Any, ann: Perso
         send_report(f"n{number}", release=1)
     with limit:
         page = client.get(LIVE)
-    assert "50 of 61, most urgent first." in text(page)
+    assert "Not all instances are shown. Show more" in text(page)
 
 
 def test_an_override_is_marked_at_its_values_and_ended_beside_them(
@@ -136,7 +136,7 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
     page = client.get(LIVE)
     assert "Max retries 0 overridden, was 2" in text(page)
     assert "Forced Open overridden, was not set" in text(page)
-    assert "Total 10 s Retry" in text(page)
+    assert "10 s in all, retries included. Retry" in text(page)
     assert "overridden, was" not in text(client.get(f"{LIVE}?environment=staging"))
     assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()
 

@@ -39,7 +39,7 @@ def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog,
         )
     part = text(browse(ann).get(PAGE))
     assert "Environment Calls in the last hour Of these, failed Staging 100 25 The error budget" in part
-    assert "Nothing is measured in Local, Production." in part
+    assert "Nothing is measured in Local and Production." in part
 
 
 def test_a_browser_loads_the_checks_separately(approved: Integration, ann: Person) -> None:

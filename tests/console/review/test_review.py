@@ -68,7 +68,7 @@ def test_submitting_freezes_the_draft_and_leads_to_the_review(as_: SignInAs, dra
     browser = as_(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First version"}, follow=True)
     assert response.redirect_chain == [(REVIEW, 302)]
-    assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt, Ivy Ives" in text(response)
+    assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt and Ivy Ives" in text(response)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 

@@ -64,7 +64,7 @@ def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, 
     client.force_login(zoe)
     page = text(client.get("/integrations/orders-to-payments/live/release/?environment=production"))
     assert "This undoes the rollback of 1.1 in Production. Its reason: “Checkouts time out”" in page
-    assert "payments-api › Timeouts › Connect is 700 ms again." in page
+    assert "payments-api › Connect timeout is 700 ms again." in page
     assert "Release 1.2 and undo the rollback" in page
 
 
@@ -79,7 +79,7 @@ def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, 
     for page in pages:
         assert "Production stays rolled back to 1.0." in text(page)
         assert "“Checkouts time out”" in text(page)
-        assert "payments-api › Timeouts › Connect 500 ms 700 ms rolled back" in text(page)
+        assert "payments-api › Connect timeout 500 ms 700 ms rolled back" in text(page)
     assert "1.2 is approved and served in Local and Staging immediately." in text(pages[-1])
     signed = client.post(SIGN, form(pages[-1]) | {"password": "zoe"}, follow=True)
     assert "Version 1.2 is approved. It is not served in Production, which stays rolled back." in text(signed)
@@ -142,7 +142,7 @@ def test_signers_see_that_the_approval_ends_a_rollout_and_a_schedule(client, cha
     page = text(client.get(SIGN))
     assert "The approval ends the running rollout." in page
     assert "The approval cancels the scheduled release of 1.1." in page
-    assert "Connect 500 ms 600 ms" in page
+    assert "Connect timeout 500 ms 600 ms" in page
 
 
 @pytest.mark.parametrize(
@@ -155,7 +155,7 @@ def test_signers_see_what_happens_to_an_override(client, changed, ann, zoe, onca
     client.force_login(zoe)
     page = text(client.get(SIGN))
     assert sentence in page
-    assert "Connect 300 ms" in page
+    assert "Connect timeout 300 ms" in page
     sign(review)
     assert ("override" in read_settings()) == (name == "payments-api")
 
@@ -169,7 +169,7 @@ def test_an_environment_that_awaits_promotion_shows_all_it_lacks(client, approve
     client.force_login(zoe)
     page = text(client.get(REVIEW))
     assert "Production serves 1.0. It gets this version only by promotion." in page
-    assert "Connect 500 ms 700 ms" in page
+    assert "Connect timeout 500 ms 700 ms" in page
 
 
 def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, changed, ann, zoe, sign):
@@ -180,7 +180,7 @@ def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, cha
     refused = client.post(SIGN, opened_form)
     assert (refused.status_code, read_settings()["revision"]) == (409, "1.0")
     assert "Not signed. A release or an override has changed" in text(refused)
-    assert "Connect 500 ms 600 ms" in text(refused)
+    assert "Connect timeout 500 ms 600 ms" in text(refused)
     assert Review.objects.open().exists()
     client.post(SIGN, form(refused) | {"password": "zoe"})
     assert read_settings()["revision"] == "1.2"

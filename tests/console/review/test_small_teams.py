@@ -79,7 +79,7 @@ def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy,
     assert "can't finish" not in text(browse(ann).get(SUBMIT))
     Membership.objects.filter(person=ivy).update(person=cora)
     assert (
-        "Consumer team lead, Platform/infra: 2 different people are needed, and only Cora Cole can sign. "
+        "Consumer team lead and Platform/infra: 2 different people are needed, and only Cora Cole can sign. "
         "Ask an administrator to name a lead of Checkout."
     ) in text(browse(ann).get(SUBMIT))
 

@@ -103,8 +103,8 @@ def test_settings_are_read_in_the_order_of_the_document() -> None:
     [block] = settings_table.build_blocks(body, body)
     assert block.details == [settings_table.Group("Contract", (settings_table.Value("Protocol", "protocol", "REST"),))]
     assert [(value.label, value.text) for value in block.groups[0].values] == [
-        ("Connect", "500 ms"),
-        ("Total", "7.5 s"),
+        ("Connect timeout", "500 ms"),
+        ("Total timeout", "7.5 s"),
     ]
 
 

@@ -37,7 +37,7 @@ def test_only_a_ticked_value_is_taken_and_its_words_become_the_paragraph(catalog
     client.force_login(ann)
     page = upload_file(client, f"{LIMITED}{OVERVIEW}\n\nPurpose: Pay back.", "a.md")
     settings, _, questions = read_page(page).partition("Questions")
-    assert "Total: 50 s Total timeout: 50s The total is not agreed." in settings
+    assert "Total timeout: 50 s Total timeout: 50s The total is not agreed." in settings
     assert "What is its business purpose?" not in questions
     draft = client.post(page.request["PATH_INFO"], ANSWERS | {"setting": ["11", "x"]}, follow=True)
     document = Revision.objects.get().document
