@@ -31,6 +31,7 @@ register = template.Library()
 NOT_STATED = mark_safe('<span class="not-stated">Not stated<span class="yet"> yet</span></span>')
 
 register.simple_tag(icons.render_icon, name="icon")
+register.filter(highlight.keep_indents)
 register.filter(name_field)
 register.filter(rename_labels)
 

@@ -21,6 +21,9 @@ _TOKENS = re.compile(
 )
 _JSON_STRING = re.compile(r'("[^"\\]*+(?:\\.[^"\\]*+)*+")')
 _JSON_NUMBER = re.compile(r"[-0-9][-+.eE0-9]*")
+_INDENTED_STRING = re.compile(
+    r'^((?:  ){1,4})(<span class="k">[^<\n]*</span>: )(<span class="s">[^<\n]{12,}</span>,?)$', re.M
+)
 _INEXACT_NUMBER = re.compile(r"[0-9][.eE]|-0")
 
 
@@ -34,6 +37,16 @@ def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_L
     # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
     escaped = escape(text, quote=False)
     return SafeString(mark(escaped) if len(text) <= max_length else escaped)
+
+
+def keep_indents(html: SafeString) -> SafeString:
+    """Put each field with a long text into a box, so that it wraps beside its indent. Deeper ones lack the room."""
+
+    def wrap(line: re.Match[str]) -> str:
+        indent, key, text = line.groups()
+        return f'{indent}<span data-indent="{len(indent)}">{key}<span>{text}</span></span>'
+
+    return SafeString(_INDENTED_STRING.sub(wrap, html))
 
 
 def _indent_json(text: str) -> str:

@@ -85,7 +85,7 @@ def select_returned_parties(person: Person) -> QuerySet[Any, Any]:
             at=Subquery(roll_backs.filter(revision=OuterRef("revision")).order_by("-pk").values("released_at")[:1]),
         )
     )
-    return parties.values_list("name", "slug", "at", "system_slug", "system__name", named=True)
+    return _select_fields(parties, "name", "slug", "at", "system_slug", "system__name")
 
 
 def select_drafts(person: Person) -> QuerySet[Any, Any]:
@@ -98,7 +98,7 @@ def select_drafts(person: Person) -> QuerySet[Any, Any]:
     integrations = integrations.annotate(
         version=_format_version("current"), last_review=Subquery(rounds.values("state")[:1])
     )
-    return integrations.values_list("name", "slug", "purpose", "updated_at", "version", "last_review", named=True)
+    return _select_fields(integrations, "name", "slug", "purpose", "updated_at", "version", "last_review")
 
 
 def select_submitted(person: Person) -> QuerySet[Any, Any]:
@@ -110,18 +110,18 @@ def select_submitted(person: Person) -> QuerySet[Any, Any]:
         signed=Func(ArraySubquery(signatures), function="cardinality", output_field=IntegerField()),
         required=Sql(_REQUIRED_SIGNATURES, "requirement", output_field=IntegerField()),
     )
-    return reviews.values_list("name", "slug", "version", "due_at", "signed", "required", named=True)
+    return _select_fields(reviews, "name", "slug", "version", "due_at", "signed", "required")
 
 
 def select_recently_approved() -> QuerySet[Any, Any]:
     reviews = Review.objects.filter(state=Review.State.APPROVED).order_by("-ended_at", "-id")
     reviews = reviews.annotate(**_OF_INTEGRATION, approved_version=_format_version("revision"))
-    return reviews.values_list("name", "slug", "approved_version", named=True)
+    return _select_fields(reviews, "name", "slug", "approved_version")
 
 
 def select_scheduled() -> QuerySet[Any, Any]:
     releases = ScheduledRelease.objects.waiting().annotate(**_OF_INTEGRATION)
-    return releases.values_list("name", "slug", "due_at", "environment__name", "environment__slug", named=True)
+    return _select_fields(releases, "name", "slug", "due_at", "environment__name", "environment__slug")
 
 
 def _is_among(field: str, ids: QuerySet[Any]) -> Q:
@@ -131,3 +131,7 @@ def _is_among(field: str, ids: QuerySet[Any]) -> Q:
 
 def _format_version(revision: str) -> Concat:
     return Concat(f"{revision}__major", Value("."), f"{revision}__minor", output_field=CharField())
+
+
+def _select_fields(rows: QuerySet[Any], *fields: str) -> QuerySet[Any, Any]:
+    return rows.values_list(*fields, named=True)

@@ -96,7 +96,7 @@ def test_each_team_is_told_of_a_deprecation_once(three_records, shop, mia, ann, 
     notices = Notice.objects.filter(kind="operation.deprecated")
     assert not notices.exists()
     steps.sign_all(cora, paul, ivy, zoe)
-    assert "Orders to payments, refunds, vouchers" in notices.get(person=mia).text
+    assert "Orders to payments, refunds and vouchers" in notices.get(person=mia).text
     assert "refunds" not in notices.get(person__username="wes").text
     assert "POST /v2/payments" in text(browse(mia).get(notices.get(person=mia).url))
     assert "4 records left Orders to payments refunds vouchers shop not marked yet" in text(browse(paul).get(PAGE))

@@ -29,7 +29,7 @@ def test_banner_diagram_and_charts_follow_the_current_reading_together(visit, li
     page.goto(f"{live_server.url}/integrations/orders-to-payments/")
     expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("12 calls")
     expect(page.locator("[data-measures=calls] canvas")).to_be_visible()
-    expect(page.get_by_text("Not measured in this period: latency, open breakers.")).to_be_visible()
+    expect(page.get_by_text("Not measured in this period: latency and open breakers.")).to_be_visible()
     report_minutes((100, 60, "closed"))
     expect(page.locator(".outage")).to_contain_text("60 % of 100 calls failed", timeout=60_000)
     assert page.locator("[data-measures=error_percent] [data-value]").inner_text() == "60 %"

@@ -338,9 +338,9 @@ def test_board_says_which_instances_ignore_which_setting(
     shares = {"payments-api": ShareRequest(600, share_ppm=465_000)}
     send_report("new", features="operations, shared-limits", release=2, shares=shares)
     page = text(browse(ann).get(LIVE))
-    assert "2 instances ignore operation policies, shared limits. 1 instance ignores shared limits." in page
+    assert "2 instances ignore operation policies and shared limits. 1 instance ignores shared limits." in page
     assert page.count("Ignores") == 3
-    assert "Ignores operation policies, shared limits." in page
+    assert "Ignores operation policies and shared limits." in page
     assert "46.5 % of the limits of payments-api" in page and "without the registry" not in page
     shares = {"payments-api": ShareRequest(600, share_ppm=5_000)}
     send_report("new", features="operations, shared-limits", release=2, shares=shares)

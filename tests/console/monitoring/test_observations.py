@@ -117,7 +117,7 @@ def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
     assert "looks mistyped. Write Payments," in text(browse(ada).post("/observations/decide/", posted, follow=True))
     page = browse(ada).post("/observations/decide/", posted | {"consumer_team": "Batch jobs"}, follow=True)
-    assert "Added to the catalog: team Batch jobs, system cron, system payments.example." in text(page)
+    assert "Added to the catalog: team Batch jobs, system cron and system payments.example." in text(page)
 
 
 @pytest.mark.slow

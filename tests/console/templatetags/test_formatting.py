@@ -12,6 +12,7 @@ from console.live import settings_table
 from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
 from console.text import highlight
+from console.text.highlight import highlight_code, keep_indents
 from registry.design.definitions import properties
 from registry.design.record import documents
 from tests import states
@@ -123,3 +124,9 @@ def test_a_large_record_shows_its_folded_schemas_without_colours(client, ann, to
     folded = page.partition("<summary>JSON Schema</summary>")[2].partition("</details>")[0]
     assert '{\n  "title": "&lt;img&gt;"\n}' in strip_tags(folded)
     assert ("<span" in folded) == is_coloured
+
+
+def test_a_long_line_of_an_example_gets_a_box_and_keeps_its_text() -> None:
+    html = highlight_code('{"data": {"id": "<b>56e27d59-56cf-4c55", "count": 1}}', "json")
+    assert keep_indents(html).count('\n    <span data-indent="4">') == 1
+    assert strip_tags(keep_indents(html)) == strip_tags(html)
