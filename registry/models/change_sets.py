@@ -5,6 +5,8 @@ from typing import Any
 from django.db import models
 from django.db.models import Q
 
+from registry.design.change_sets.stored import Preview, Recipe
+
 from .accounts.people import Person
 from .authoring.integrations import Integration
 from .review.reviews import Review
@@ -15,8 +17,7 @@ class ChangeSet(models.Model):
 
     title = models.CharField(max_length=200)
     reason = models.TextField(blank=True)
-    recipe = models.JSONField(default=dict)
-    """What the edits of each record are derived from."""
+    recipe: "models.JSONField[Recipe, Recipe]" = models.JSONField(default=dict)
     created_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     author = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     """Its creator, or the architect to whom it was handed over."""
@@ -39,8 +40,7 @@ class ChangeSetEntry(models.Model):
     edits = models.JSONField(default=list)
     summary = models.JSONField(default=dict)
     """What changes, in words."""
-    preview = models.JSONField(default=dict)
-    """What else its author was shown before submitting, and the consequences that its signers read."""
+    preview: "models.JSONField[Preview, Preview]" = models.JSONField(default=dict)
     obstacle = models.TextField(blank=True)
     """Why the record is left out."""
 
@@ -58,9 +58,12 @@ class ChangeSetEntry(models.Model):
         return {**self.summary, "lines": self.preview.get("short_lines", self.summary.get("lines", ()))}
 
     @property
-    def notes_on_edits(self) -> dict[str, Any]:
+    def notes_on_edits(self) -> Preview:
         """The part of the preview that lasts as long as the edits."""
-        return {key: self.preview[key] for key in ("edited_hash", "doubts", "questions") if key in self.preview}
+        if "edited_hash" not in self.preview:
+            return {}
+        questions = self.preview.get("questions", {})
+        return {"edited_hash": self.preview["edited_hash"], "doubts": self.doubts, "questions": questions}
 
     @property
     def decision_key(self) -> str:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from registry.access import permissions
 from registry.design.change_sets.edits import ASKED, Misfit, apply_edits
+from registry.design.change_sets.stored import Recipe
 from registry.design.record.findings import InvalidRecord
 from registry.models import ChangeSet, ChangeSetEntry, Person, Revision
 from registry.services.change_sets import reading, recipes, starting
@@ -51,7 +52,7 @@ def _is_unfinished(entry: ChangeSetEntry) -> bool:
     return is_open and "is_done" not in entry.preview and not reading.describe_departure(entry)
 
 
-def _has_change(recipe: recipes.Recipe, revision: Revision) -> bool:
+def _has_change(recipe: Recipe, revision: Revision) -> bool:
     if recipe["kind"] not in ("copy", "values", "api"):
         return False
     try:

@@ -5,6 +5,7 @@ from typing import Any
 
 from registry.access import permissions
 from registry.design.change_sets.provided import Api, Use
+from registry.design.change_sets.stored import Recipe
 from registry.models import ChangeSet, Membership, Person, System
 from registry.services.authoring import providers
 from registry.services.change_sets import starting
@@ -73,5 +74,5 @@ def _find_api(provider: str, key: str, by: Person) -> Api:
 
 
 def _start(title: str, api: Api, route: str, values: dict[str, Any], uses: list[Use], by: Person) -> ChangeSet:
-    recipe = {"kind": "api", "api": asdict(api.traits), "route": route, "values": list(values.items())}
+    recipe: Recipe = {"kind": "api", "api": asdict(api.traits), "route": route, "values": list(values.items())}
     return starting.start(title, recipe, [use.integration_id for use in uses], by=by)

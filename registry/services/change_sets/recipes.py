@@ -1,18 +1,17 @@
 """The kinds of change that a set starts from, and the edits that each means for one record."""
 
 from collections.abc import Callable
-from typing import Any
 
 from registry.design.change_sets import copying
 from registry.design.change_sets.apis import ApiTraits, find_operation_step, index_contracts
 from registry.design.change_sets.edits import ASKED, Edit, Misfit
+from registry.design.change_sets.stored import Recipe
 from registry.design.record import documents, pointers
 from registry.design.record.base import Part
 from registry.design.record.contracts import HTTP
 from registry.models import Revision
 from registry.services.authoring import revisions
 
-Recipe = dict[str, Any]
 EVERY_CONTRACT = "contracts[*]"
 
 

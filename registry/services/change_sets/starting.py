@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.design import secret_text
 from registry.design.change_sets import copying
+from registry.design.change_sets.stored import Recipe
 from registry.design.change_sets.summaries import SEPARATOR, summarize
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord, documents, pointers
@@ -31,7 +32,6 @@ from registry.models import (
 from registry.models.contacts import find_address
 from registry.models.sql import build_condition
 from registry.services.change_sets import runs
-from registry.services.change_sets.recipes import Recipe
 from registry.services.validation import MAX_LINE_LENGTH, Validator, clean_line, truncate
 from registry.support import streaming
 from registry.support.errors import Conflict, Invalid
@@ -110,7 +110,7 @@ def _start_from_draft(source: Source, selection: Selection | None, *, by: Person
         keys = _find_neighbors(base.record, draft.record)
     else:
         keys = _list_keys(selection)
-    recipe = {
+    recipe: Recipe = {
         "kind": "copy",
         "draft": draft.pk,
         "etag": draft.etag,
@@ -151,7 +151,7 @@ def _start_from_values(values: Mapping[str, Any], selection: Selection, *, provi
     if provider:
         contracts = IndexedContract.objects.filter(provider_slug=clean_line("provider", provider))
         selection = selection.filter(in_force__in=contracts.values("revision"))
-    recipe = {"kind": "values", "values": validate_values(values), "provider": provider}
+    recipe: Recipe = {"kind": "values", "values": validate_values(values), "provider": provider}
     return start("Change values", recipe, _list_keys(selection), by=by)
 
 
@@ -188,7 +188,7 @@ def _start_from_environment(environment: Environment, selection: Selection, *, b
     query = f"$.contracts[*] ? ((exists(@.base_urls) || {is_http}) && !{has_url})"
     lacks_url = build_condition("jsonb_path_exists({}, {}::jsonpath)", "in_force__document", Value(query))
     keys = _list_keys(selection.filter(lacks_url).exclude(state=Integration.State.RETIRED))
-    recipe = {"kind": "environment", "environment": environment.slug}
+    recipe: Recipe = {"kind": "environment", "environment": environment.slug}
     return start(f"Add the URLs of {environment.name}", recipe, keys, by=by)
 
 
@@ -198,7 +198,7 @@ def _start_from_replacement(old: System, new: System, selection: Selection, *, b
         party["team"] = new.team.slug
     parties = IndexedParty.objects.in_force().filter(system_slug=old.slug)
     keys = _list_keys(selection.filter(in_force__in=parties.values("revision")))
-    recipe = {"kind": "replacement", "system": old.slug, "party": party}
+    recipe: Recipe = {"kind": "replacement", "system": old.slug, "party": party}
     return start(f"Replace {old.name} by {new.name}", recipe, keys, by=by)
 
 

@@ -6,6 +6,7 @@ from typing import Any
 
 from registry.access import permissions
 from registry.design.change_sets.edits import ASKED, Edit, Misfit, apply_edits
+from registry.design.change_sets.stored import Preview, Recipe, ShownWarning
 from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
 from registry.design.record.findings import InvalidRecord, Severity
@@ -47,8 +48,8 @@ def _provide_edits(entry: ChangeSetEntry, revision: Revision) -> None:
         entry.preview = {"edited_hash": revision.content_hash, "doubts": copy.doubts, "questions": copy.questions}
 
 
-def _is_known_draft(recipe: recipes.Recipe, draft: Revision) -> bool:
-    return bool(recipe.get("own_drafts", {}).get(str(draft.pk)) == draft.etag)
+def _is_known_draft(recipe: Recipe, draft: Revision) -> bool:
+    return recipe.get("own_drafts", {}).get(str(draft.pk)) == draft.etag
 
 
 def _is_changed_only_by(draft: Revision, person_id: int) -> bool:
@@ -130,7 +131,7 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
         submitted_by=by,
     )
     reasons = readiness.load_last_justifications(integration, findings)
-    warnings = []
+    warnings: list[ShownWarning] = []
     for finding in findings:
         if finding.severity == Severity.WARNING:
             reason = reasons.get(finding.key, "")
@@ -154,7 +155,7 @@ def submit(
     entry: ChangeSetEntry,
     *,
     by: Person,
-    seen: dict[str, Any],
+    seen: Preview,
     note: str,
     justifications: dict[str, str],
     proof: dict[str, Any] | None,

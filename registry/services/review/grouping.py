@@ -7,6 +7,7 @@ from dataclasses import asdict
 from django.db import transaction
 from django.utils import timezone
 
+from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import Summary, find_largest_group, list_short_lines, summarize
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
@@ -50,7 +51,7 @@ def attach(entry: ChangeSetEntry, review: Review) -> None:
     entry.save()
 
 
-def describe_consequences(base: Revision, record: DesignRecord) -> dict[str, list[str]]:
+def describe_consequences(base: Revision, record: DesignRecord) -> Preview:
     """Return what a single review says beside its warnings."""
     others = [str(consequence) for consequence in assess(base.record, record) if consequence.verdict != "worse"]
     if len(record.contracts) == 1:
