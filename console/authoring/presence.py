@@ -2,7 +2,6 @@
 
 import functools
 import json
-import logging
 import time
 from dataclasses import dataclass
 
@@ -22,8 +21,7 @@ from console.document.chapters import CHAPTER_OF_SECTION
 from console.requests import PageRequest
 from registry.design.record import SECTIONS
 from registry.models import Integration, Person, Revision
-
-log = logging.getLogger("console.presence")
+from registry.services.background.heartbeats import valkey_log
 
 YAML = "yaml"
 EXPIRY_SECONDS = 30
@@ -47,17 +45,16 @@ class Visitor:
 @never_cache
 @require_GET
 def heartbeat(request: PageRequest, slug: str, section: str) -> JsonResponse:
-    """Record that this user is still in this chapter, and return the other users in the draft and its ETag."""
-    if section not in (*SECTIONS, YAML):
+    """Record that this user is still in this chapter, and return the other users in the draft and its state."""
+    if section not in SECTIONS:
         raise Http404(section)
     integration, draft = load_draft(request, slug)
-    place = YAML if section == YAML else CHAPTER_OF_SECTION[section].name
+    place = CHAPTER_OF_SECTION[section].name
     others = arrive(draft, place, get_user(request)) if draft else []
     return JsonResponse(
         {
             "person": get_user(request).username,
             "token": get_token(request),
-            "etag": draft.etag if draft else "",
             "version": describe_state(integration),
             "others": render_to_string("console/authoring/presence.html", {"others": others, "section_name": place}),
         }
@@ -84,7 +81,7 @@ def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:
             pipe.zrevrange(key, 0, -1)
             members = [json.loads(raw) for raw in pipe.execute()[-1]]
     except redis.RedisError:
-        log.warning("who else is in the draft is not known: Valkey does not answer")
+        valkey_log.warning("who else is in the draft is not known: Valkey does not answer")
         return []
     others: dict[int, Visitor] = {}
     for person_id, name, their_section in members:

@@ -4,7 +4,6 @@ import zlib
 from dataclasses import dataclass
 from typing import Any
 
-from console.document.blocks.listing import DocumentNode
 from console.document.nodes import Node
 from console.document.pickers import Names
 from console.document.wording import format_value
@@ -26,7 +25,7 @@ class BlockOffer:
 
     def build_preview(self) -> Node:
         content = addresses.parse_at(self.block.address, self.offer.content)
-        preview = DocumentNode(self.block.spec, content, self.block.parent, self.block.index)
+        preview = type(self.block)(self.block.spec, content, self.block.parent, self.block.index)
         # The draft's identities are those of its own rows, which may be fewer.
         preview.identities = Identities()
         return preview

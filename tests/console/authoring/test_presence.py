@@ -52,7 +52,8 @@ def test_presence_shows_other_editors_and_their_sections(
     poll_presence(other, "overview")
     seen = poll_presence(browser, "overview")
     assert get_presence_text(seen) == "BO Ben Osei is here too"
-    assert (seen["person"], seen["etag"]) == ("ann", draft.etag)
+    assert seen["person"] == "ann"
+    assert seen["version"].endswith(draft.etag)
 
 
 def test_presence_expires_for_users_who_left(
@@ -73,12 +74,13 @@ def test_without_valkey_the_editor_works_and_shows_nobody(
     assert get_presence_text(poll_presence(browser, "overview")) == ""
 
 
-def test_presence_poll_returns_no_etag_during_review(browser: Client, review: Review) -> None:
-    assert poll_presence(browser, "overview")["etag"] == ""
+def test_the_poll_tells_of_a_review(browser: Client, review: Review) -> None:
+    assert poll_presence(browser, "overview")["version"].startswith(Revision.State.IN_REVIEW)
 
 
-def test_a_reader_gets_no_etag(draft, mallory):
-    assert poll_presence(browse(mallory), "overview")["etag"] == ""
+def test_a_reader_is_not_told_who_edits(draft, ann, mallory):
+    presence.arrive(draft, "overview", ann)
+    assert get_presence_text(poll_presence(browse(mallory), "overview")) == ""
 
 
 def test_an_unknown_section_is_not_found(browser):
