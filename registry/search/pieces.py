@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import islice
+from functools import lru_cache
 from typing import Any
 
 from registry.design import secret_text
@@ -114,11 +114,34 @@ class Row:
 
 def build_rows(name: str, slug: str, record: DesignRecord, new_teams: Iterable[str] = ()) -> list[Row]:
     """Return the search entries for an integration and its record. `new_teams` have taken over one of its parties."""
-    record = secret_text.change_texts(record, secret_text.mask_unfinished)
-    marks = _list_marks(record, new_teams)
-    first_pieces = islice(iter_pieces(name, slug, record), MAX_PIECES)
-    rows = [build_row(piece, context=f"{name}\n{slug}", marks=marks) for piece in first_pieces]
-    return list({row.pointer: row for row in rows}.values())
+    contracts = enumerate(record.contracts)
+    # Only their names are needed to give the contracts their places among the pieces.
+    names = tuple(Contract.model_construct(name=contract.name) for contract in record.contracts)
+    outline = secret_text.change_texts(record.model_copy(update={"contracts": names}), secret_text.mask_unfinished)
+    context, marks = f"{name}\n{slug}", tuple(_list_marks(outline, new_teams))
+    rows: list[Row] = []
+    for piece in iter_pieces(name, slug, outline):
+        if len(rows) >= MAX_PIECES:
+            break
+        if piece.kind == "contract":
+            index, contract = next(contracts)
+            rows += _build_contract_rows(contract, index, piece.pointer, context, marks)
+        else:
+            rows.append(build_row(piece, context=context, marks=marks))
+    return list({row.pointer: row for row in rows[:MAX_PIECES]}.values())
+
+
+@lru_cache(maxsize=64)
+def _build_contract_rows(
+    contract: Contract, index: int, pointer: str, context: str, marks: tuple[str, ...]
+) -> tuple[Row, ...]:
+    """Remembered, because an edit leaves most contracts as they were."""
+    contract = secret_text.change_texts(contract, secret_text.mask_unfinished)
+    place = Place.from_record(DesignRecord())["contracts"].build_row(contract, index)
+    place.item_step = pointer.removeprefix("contracts")
+    own_piece = Piece("contract", pointer, _build_title(contract), place.anchor)
+    pieces = [own_piece, *_read_part(place, place.anchor, own_piece)]
+    return tuple(build_row(piece, context=context, marks=marks) for piece in pieces[:MAX_PIECES])
 
 
 def build_catalog_row(noun: str, *, slug: str, name: str, texts: Mapping[str, str], team: str = "") -> Row:

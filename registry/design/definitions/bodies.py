@@ -1,6 +1,7 @@
 """The schema and example of a request, response, event or frame, and whether the example is valid."""
 
 from dataclasses import replace
+from functools import lru_cache
 from typing import NamedTuple
 
 from ..record.base import Part
@@ -38,6 +39,11 @@ def get_body(part: Part) -> Body:
             raise TypeError(f"{type(part).__name__} has no schema")
 
 
+@lru_cache(maxsize=512)
+def read_remote_references(schema: str) -> tuple[str, ...]:
+    return tuple(schema_traversal.list_remote_references(schemas.read(schema).value))
+
+
 def validate_example(body: Body) -> schemas.Comparison | None:
     """Validate the example. Return None if the schema or the example is missing, or if they cannot be compared."""
     if body.schema is None or body.example is None:
@@ -46,7 +52,7 @@ def validate_example(body: Body) -> schemas.Comparison | None:
         return None
     example = schemas.read(body.example).value
     has_member = not body.member or (isinstance(example, dict) and body.member in example)
-    if not has_member or schema_traversal.list_remote_references(schemas.read(body.schema).value):
+    if not has_member or read_remote_references(body.schema):
         return None
     comparison = schemas.compare(body.schema, body.example, body.member)
     if not body.member:

@@ -49,17 +49,20 @@ class Budget:
     steps: int = MAX_TOTAL_STEPS
     affordable: dict[str, bool] = field(default_factory=dict)
     comparisons: "dict[tuple[str, str, str], Comparison]" = field(default_factory=dict)
+    question_count: int = 0
+    """How often an answer has depended on these limits."""
 
 
 _budget: ContextVar[Budget | None] = ContextVar("budget", default=None)
 
 
 @contextmanager
-def limit_validation(nodes: int = MAX_TOTAL_NODES, steps: int = MAX_TOTAL_STEPS) -> Iterator[None]:
+def limit_validation(nodes: int = MAX_TOTAL_NODES, steps: int = MAX_TOTAL_STEPS) -> Iterator[Budget]:
     """Apply these limits to all schemas that are validated within this context, usually those of one record."""
-    token = _budget.set(Budget(nodes, steps))
+    budget = Budget(nodes, steps)
+    token = _budget.set(budget)
     try:
-        yield
+        yield budget
     finally:
         _budget.reset(token)
 
@@ -101,6 +104,7 @@ def reserve_nodes(text: str) -> bool:
     budget = _budget.get()
     if budget is None:
         return True
+    budget.question_count += 1
     if text not in budget.affordable:
         budget.nodes -= text.count(":")
         budget.affordable[text] = budget.nodes >= 0
@@ -197,6 +201,7 @@ def compare(schema_text: str, example_text: str, part: str = "") -> Comparison:
     key = (schema_text, example_text, part)
     if budget is None:
         return _compare(*key)[0]
+    budget.question_count += 1
     if key not in budget.comparisons:
         affordable = reserve_nodes(schema_text) and budget.steps > 0
         comparison, steps = _compare(*key) if affordable else (Comparison(is_unchecked=True), 0)

@@ -91,13 +91,15 @@ def dump(value: Any) -> Any:
     """Convert a record or part to plain data, without empty fields."""
     if type(value) in (str, int, bool):
         return value
-    if isinstance(value, Part):
-        fields = vars(value)
-        pairs = ((name, dump(fields[name])) for name in value.__pydantic_fields__ if fields[name] not in (None, ()))
-        return {name: dumped for name, dumped in pairs if dumped not in (None, {}, [])}
-    if isinstance(value, tuple | list):
+    if isinstance(value, (tuple, list)):
         return [dump(element) for element in value]
-    return value
+    if not isinstance(value, Part):
+        return value
+    fields, document = vars(value), {}
+    for name in value.__pydantic_fields__:
+        if fields[name] is not None and (plain := dump(fields[name])) not in ({}, []):
+            document[name] = plain
+    return document
 
 
 def to_canonical_bytes(value: Any) -> bytes:
@@ -131,12 +133,10 @@ def hash_plain(value: Any) -> str:
 def _reject_floats(value: Any) -> None:
     if isinstance(value, float):
         raise ValueError("canonical data hold whole numbers and text, no floats")
-    if isinstance(value, dict):
-        for child in value.values():
-            _reject_floats(child)
-    elif isinstance(value, list):
-        for child in value:
-            _reject_floats(child)
+    if isinstance(value, (dict, list)):
+        for child in value.values() if isinstance(value, dict) else value:
+            if type(child) is not str:
+                _reject_floats(child)
 
 
 def _list_problems(error: ValidationError, document: Mapping[str, Any]) -> list[Problem]:

@@ -50,7 +50,7 @@ def walk(part: Part, pointer: str = "") -> Iterator[tuple[str, Part]]:
     """Yield `part` and all parts in it with their pointers, in the order of the document."""
     yield pointer, part
     for name, value in vars(part).items():
-        if value is None or isinstance(value, str):
+        if not value or isinstance(value, (str, int)):
             continue
         field_pointer = join(pointer, name)
         if isinstance(value, Part):

@@ -24,5 +24,6 @@ from .across.checking import CrossFinding, check_across, survey
 from .across.facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .across.impact import Impact, assess_impact
 from .across.landscape import CROSS_RULES, Landscape
-from .base import RULES, Catalog, Rule, Scope, check, sort_findings
+from .base import RULES, Catalog, Rule, Scope
+from .checking import check, sort_findings
 from .merging import merge_equal_findings

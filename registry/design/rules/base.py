@@ -1,23 +1,19 @@
 """What a rule is, where it is applied, and the list of all of them."""
 
 import inspect
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any, Generic, TypeVar
 
 from ..custom_values import Definition
-from ..definitions.schemas import limit_validation
 from ..record import DesignRecord, pointers
 from ..record.base import Part
 from ..record.contracts import Contract
-from ..record.findings import Finding, Repair, Severity
+from ..record.findings import Repair, Severity
 from ..record.operation_policies import narrow_to_operation
 from ..record.policy import OPERATION_PARTS, EnvironmentPolicy, OperationPolicy, Policy
 from . import house
-from .adjusting import release_0_4
-from .adjusting.answers import apply_answers
-from .adjusting.open_details import may_stay_open
-from .repairs import locate_repair
 
 P = TypeVar("P", bound=Part)
 RuleResults = Iterator[tuple[str, str, str, *tuple[Severity | Repair | None, ...]]]
@@ -60,7 +56,7 @@ class Catalog:
     has_binding_wider_checks: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Scope(Generic[P]):
     """A part, and what stands around it."""
 
@@ -72,6 +68,11 @@ class Scope(Generic[P]):
     """The contract the part belongs to; an empty one elsewhere."""
     common: str | None = None
     """In the policy of an environment or operation: the pointer of the same part in the policy for everywhere."""
+
+    @cached_property
+    def texts(self) -> list[tuple[str, str]]:
+        """Every text in the part, with its path."""
+        return list(pointers.iter_texts(self.part))
 
     @property
     def requires_details(self) -> bool:
@@ -105,7 +106,7 @@ class Rule:
 
 RULES: dict[str, Rule] = {}
 """Every rule by its code, in the order they are written."""
-_BY_PART: dict[type[Part], list[Rule]] = {}
+RULES_BY_PART: dict[type[Part], list[Rule]] = {}
 
 
 def add(rule: Rule, *parts: type[Part]) -> None:
@@ -114,7 +115,7 @@ def add(rule: Rule, *parts: type[Part]) -> None:
         raise ValueError(f"two rules are called {rule.code}")
     RULES[rule.code] = rule
     for part in parts:
-        _BY_PART.setdefault(part, []).append(rule)
+        RULES_BY_PART.setdefault(part, []).append(rule)
 
 
 def rule(
@@ -154,52 +155,6 @@ def extract_help(check: Callable[..., Any]) -> str:
     """A rule's docstring as plain text: one line for each paragraph."""
     docstring = inspect.getdoc(check) or ""
     return "\n\n".join(" ".join(paragraph.split()) for paragraph in docstring.split("\n\n"))
-
-
-def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]:
-    """Everything the rules say about a record, in the document's order."""
-    twins: dict[Finding, Finding | None] = {}
-    with limit_validation():
-        for scope in iter_scopes(record, catalog):
-            for part_rule in _BY_PART.get(type(scope.part), ()):
-                for outcome in part_rule.check(scope):
-                    twin = None if scope.common is None else _build_finding(part_rule, scope.common, outcome)
-                    finding = _build_finding(part_rule, scope.pointer, outcome)
-                    if isinstance(outcome[-1], Repair):
-                        finding = replace(finding, repair=locate_repair(outcome[-1], record, scope.pointer))
-                    twins[finding] = twin
-    # A finding that applies everywhere is not repeated for each environment.
-    findings = [finding for finding, twin in twins.items() if twin not in twins]
-    if catalog and not catalog.requires_completeness:
-        for index, finding in enumerate(findings):
-            if RULES[finding.code].is_checklist or (catalog.allows_open_details and may_stay_open(finding, record)):
-                findings[index] = _move_to_checklist(finding)
-    findings = list(apply_answers(findings, record))
-    if catalog and catalog.follows_0_4:
-        findings = [release_0_4.restore_finding(finding) for finding in findings]
-    if catalog:
-        is_binding = catalog.has_binding_wider_checks
-        findings += house.check(record, catalog.house_rules, catalog.system_values, is_wider_binding=is_binding)
-    return sort_findings(record, findings)
-
-
-def _move_to_checklist(finding: Finding) -> Finding:
-    return replace(finding, severity=Severity.HINT, is_checklist=True)
-
-
-def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Finding]:
-    """Findings in the order of the fields they are about."""
-    position = _Positions(record)
-    return sorted(findings, key=lambda finding: position(finding.path))
-
-
-def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Finding:
-    if rule.codes:
-        rule, outcome = RULES[outcome[0]], outcome[1:]
-    severity = next((extra for extra in outcome[3:] if isinstance(extra, Severity)), rule.severity)
-    return Finding(
-        rule.code, severity, pointers.join(pointer, outcome[0]) if outcome[0] else pointer, outcome[1], outcome[2]
-    )
 
 
 def iter_scopes(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Scope[Part]]:
@@ -247,32 +202,3 @@ def _iter_environment_scopes(scope: Scope[Policy]) -> Iterator[Scope[Part]]:
                 pointers.join(prefix, pointer) if pointer else prefix for prefix in (root, scope.pointer)
             )
             yield Scope(part, part_pointer, scope.record, scope.catalog, scope.contract, common)
-
-
-class _Positions:
-    """Where a pointer stands in the document, as numbers that sort."""
-
-    def __init__(self, record: DesignRecord) -> None:
-        self._record = record
-        self._items: dict[str, dict[str, int]] = {}
-
-    def __call__(self, path: str) -> tuple[int, ...]:
-        value: Any = self._record
-        pointer = ""
-        position = []
-        for step in pointers.split(path):
-            if step.startswith("["):
-                index = self._index_steps(pointer, value)[step]
-                value = value[index]
-                pointer += step
-            else:
-                index = list(type(value).model_fields).index(step)
-                value = getattr(value, step)
-                pointer = pointers.join(pointer, step)
-            position.append(index)
-        return tuple(position)
-
-    def _index_steps(self, pointer: str, items: tuple[Any, ...]) -> dict[str, int]:
-        if pointer not in self._items:
-            self._items[pointer] = {step: index for index, step in enumerate(pointers.list_item_steps(items))}
-        return self._items[pointer]

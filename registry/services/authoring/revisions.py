@@ -178,10 +178,10 @@ def check_record(revision: Revision, record: DesignRecord) -> list[Finding]:
     return scoping.redact(check_record_unredacted(revision, record))
 
 
-def check_record_unredacted(revision: Revision, record: DesignRecord) -> list[Finding]:
+def check_record_unredacted(revision: Revision, record: DesignRecord, *, reuses: bool = False) -> list[Finding]:
     """Return the same with the details of all other integrations, for storing."""
     with scoping.lift_limits():
-        findings = check(record, entries.load_catalog(record, revision.integration_id))
+        findings = check(record, entries.load_catalog(record, revision.integration_id), reuses=reuses)
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
             findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
         return sort_findings(record, [*merge_equal_findings(findings), *across.list_findings(revision, record)])
@@ -198,12 +198,10 @@ def check_record_cached(revision: Revision, record: DesignRecord) -> list[Findin
     """Return the same, but reuse the findings of the last save if it stored this record. For pages that respond to a
     save.
     """
-    saved_hash, findings = revision.__dict__.get(FINDINGS_ATTRIBUTE, ("", []))
-    return (
-        list(findings)
-        if saved_hash and saved_hash == documents.hash_content(record)
-        else check_record(revision, record)
-    )
+    saved_record, findings = revision.__dict__.get(FINDINGS_ATTRIBUTE, (None, []))
+    if saved_record == record:
+        return list(findings)
+    return check_record(revision, record)
 
 
 def list_other_editors(revision: Revision, etag: str, *, exclude: Person) -> list[str]:
@@ -239,8 +237,8 @@ def write(integration: Integration, revision: Revision, record: DesignRecord, *,
     revision.updated_at = integration.updated_at = at
     revision.__dict__.pop("record", None)
     revision.save()
-    findings = check_record(revision, record)
-    revision.__dict__[FINDINGS_ATTRIBUTE] = (revision.content_hash, findings)
+    findings = scoping.redact(check_record_unredacted(revision, record, reuses=len(record.contracts) > 1))
+    revision.__dict__[FINDINGS_ATTRIBUTE] = (record, findings)
     indexing.rewrite(integration, revision, record, findings, at=at)
 
 

@@ -10,7 +10,8 @@ from dataclasses import dataclass
 
 from ...record import DesignRecord
 from ...record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
-from ..base import Rule, sort_findings
+from ..base import Rule
+from ..checking import sort_findings
 from . import cross_rules  # noqa: F401  (the import registers the rules)
 from .facts import Fact, Facts, to_related_place
 from .landscape import CROSS_RULES, MIRRORS, Landscape, Remark

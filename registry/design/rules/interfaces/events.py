@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from ...definitions import schema_traversal, schemas
-from ...definitions.bodies import WITH_JSON, get_body, validate_example
+from ...definitions.bodies import WITH_JSON, get_body, read_remote_references, validate_example
 from ...definitions.envelopes import has_whole_envelope
 from ...record.base import Part
 from ...record.events import Event
@@ -42,7 +42,7 @@ def check_json(scope: Scope[Part]) -> MergedResults:
         return
     if problem := schemas.find_problem(body.schema):
         yield "schema-invalid", body.schema_field, f"Is not a JSON Schema (2020-12): {problem}", "Fix the schema there."
-    for reference in schema_traversal.list_remote_references(schemas.read(body.schema).value):
+    for reference in read_remote_references(body.schema):
         fix = "Copy that definition under $defs and refer to it there."
         yield "schema-remote", body.schema_field, f"Refers to {reference[:200]}.", fix
 

@@ -1,6 +1,6 @@
 """What is signed must be what is read: no text holds characters that cannot be seen or that reorder others."""
 
-from ...record import DesignRecord, pointers
+from ...record import DesignRecord
 from ...record.characters import describe_hidden
 from ...record.findings import Severity
 from ..base import RuleResults, Scope, rule
@@ -16,6 +16,6 @@ def check_invisible_characters(scope: Scope[DesignRecord]) -> RuleResults:
     Delete the text around the place shown, and type it again. Pages show such a character as its number, such as
     U+202E.
     """
-    for pointer, text in pointers.iter_texts(scope.record):
+    for pointer, text in scope.texts:
         if description := describe_hidden(text):
             yield pointer, f"Contains {description}.", "Delete it, or type the text again."

@@ -111,7 +111,7 @@ def check_secret_in_record(scope: Scope[DesignRecord]) -> RuleResults:
 
     Replace it with a placeholder. If the secret was real, replace the secret itself immediately.
     """
-    for pointer, text in pointers.iter_texts(scope.record):
+    for pointer, text in scope.texts:
         if SECRET.search(text):
             yield pointer, "Contains what looks like a real key, token or password.", DRAFT_FIX
 
@@ -124,7 +124,7 @@ def check_possible_secret(scope: Scope[DesignRecord]) -> RuleResults:
 
     Replace it with made-up data. If a key was real, replace the key itself too.
     """
-    for pointer, text in pointers.iter_texts(scope.record):
+    for pointer, text in scope.texts:
         if FURTHER_KEY.search(text):
             yield pointer, "Contains what may be a real key or token.", DRAFT_FIX
         elif has_iban(text):
