@@ -47,7 +47,8 @@ def test_the_late_answer_to_an_edit_does_not_hide_a_reply(visit):
     page = visit("ann")
     page.goto(f"{EDITOR}?edit=overview.purpose")
     page.evaluate(
-        """() => {
+        """async () => {
+          const { connection } = await import("/static/js/document/connection.js");
           const request = connection.request.bind(connection);
           connection.request = async (url, body) => {
             const reply = await request(url, body);
