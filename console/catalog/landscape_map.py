@@ -42,7 +42,7 @@ MAX_PLACES = 90
 MAX_LINKS = 180
 """Above these four limits, the export has teams instead of systems."""
 MAX_DRAWN_LINKS = 30
-MAX_DRAWN_AROUND = 12
+MAX_DRAWN_AROUND = 20
 """More lines don't fit on a screen in legible letters. Around a system, its lists take part of the width."""
 MAX_LISTED = 150
 DAY_SECONDS = 86_400
@@ -164,7 +164,7 @@ def draw(view: MapView, statuses: dict[str, LineStatus | None]) -> str:
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
     """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
-    key = f"landscape:upright-layout:{compute_digest(graph_json.encode())}"
+    key = f"landscape:narrow-layout:{compute_digest(graph_json.encode())}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
         raise LayoutTimeout("took too long a moment ago")

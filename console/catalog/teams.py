@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from django.db.models import Count, OuterRef, Q, QuerySet
+from django.db.models import Count, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
@@ -15,6 +15,7 @@ from registry.access import permissions
 from registry.models import (
     IndexedParty,
     Integration,
+    Membership,
     Page,
     Review,
     System,
@@ -44,7 +45,8 @@ def teams(request: PageRequest) -> HttpResponse:
 
 def team(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a team, even if the team is not in the catalog."""
-    catalog_team = Team.objects.prefetch_related("memberships__person", "systems").filter(slug=slug).first()
+    members = Prefetch("memberships", Membership.objects.select_related("person"))
+    catalog_team = Team.objects.prefetch_related(members, "systems").filter(slug=slug).first()
     system_slugs = {system.slug for system in catalog_team.systems.all()} if catalog_team else set()
     if catalog_team is None and not Integration.objects.listing(team=slug).exists():
         get_object_or_404(Team, slug=slug)

@@ -54,7 +54,6 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
         "is_live": bool(live),
         "feeding": feeding,
         "events": _list_events(live or planned),
-        "is_cut": len(declarations) == read.MAX_DECLARATIONS,
     }
     return render(request, "console/catalog/topic.html", context)
 

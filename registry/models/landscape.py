@@ -46,8 +46,11 @@ class MapFilters:
             Revision.objects.order_by()
             .annotate(is_live=is_live("pk"), criticality=select_overview_value("pk", "criticality"))
             .alias(type=select_overview_value("pk", "type"))
-            .filter(self.is_in_environment("pk", "state"))
         )
+        if self.environment or self.only_production:
+            versions = versions.filter(self.is_in_environment("pk"))
+        else:
+            versions = versions.filter(Q(state__in=NEWEST_STATES) | Q(is_live=True))
         if self.state:
             versions = versions.filter(integration__state=self.state)
         else:
@@ -60,7 +63,7 @@ class MapFilters:
             )
         return versions
 
-    def is_in_environment(self, revision: str = "revision", state: str = "revision__state") -> Q:
+    def is_in_environment(self, revision: str = "revision") -> Q:
         if self.only_production:
             return Q(
                 ExistsForRow(
@@ -69,7 +72,7 @@ class MapFilters:
             )
         if self.environment:
             return Q(is_live(revision, self.environment))
-        return Q(**{f"{state}__in": NEWEST_STATES}) | Q(is_live(revision))
+        return Q(revision__state__in=NEWEST_STATES) | Q(is_live(revision))
 
 
 def list_agreements(filters: MapFilters, limit: int) -> list[Agreement]:

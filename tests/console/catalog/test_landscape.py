@@ -176,7 +176,7 @@ def test_teams_are_counted_once_a_minute(
 def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:
     map_view = maps.build_view(MapFilters(), "")
     first = maps.draw(map_view, {})
-    key = f"landscape:upright-layout:{compute_digest(build_layout_request(map_view.graph).encode())}"
+    key = f"landscape:narrow-layout:{compute_digest(build_layout_request(map_view.graph).encode())}"
     layout = cache.get(key)
     cache.set(key, layout | {"size": [123.0, 45.0]})
     assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, {})) == (7, True)
