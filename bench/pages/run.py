@@ -14,7 +14,8 @@ from psycopg import sql
 
 from bench import machine, performance
 from bench.pages import load, measure, records, report, visits
-from registry.models import Integration
+from registry.models import Integration, Survey
+from registry.services.authoring import surveys
 from server.progress import step
 
 SIZES = """
@@ -90,6 +91,8 @@ def _fill(size: int, database: BaseDatabaseWrapper) -> str:
             load.fill(size, report_progress)
             _store_note(f"filled in {time.monotonic() - started:.0f} s")
         load.add_large()
+        if not Survey.objects.exists():
+            surveys.run()
         with connection.cursor() as cursor:
             cursor.execute(SIZES)
             on_disk, entries, note = cursor.fetchone()

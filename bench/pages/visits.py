@@ -59,6 +59,7 @@ def list_visits() -> list[Visit]:
         Visit("search, a hash", _build_hash_search_url),
         Visit("search, as one types", _lazy_url("search", q="ord"), part="jump-found"),
         Visit("problems", _lazy_url("problems")),
+        Visit("problems, a lead's", _lazy_url("problems"), user="cora"),
         Visit("problems, instances", _lazy_url("problems", source="instances")),
         Visit("overview", _lazy_url("integration", full_slug)),
         Visit("document", _lazy_url("design", full_slug)),
@@ -97,6 +98,7 @@ def list_visits() -> list[Visit]:
         Visit("verification of a hash", _build_verification_url),
         Visit("notices", _lazy_url("home", show="earlier")),
         Visit("landscape", _lazy_url("landscape")),
+        Visit("landscape, a lead's", _lazy_url("landscape"), user="cora"),
         Visit("landscape around one system", _lazy_url("landscape", system=records.make_system_slug(5))),
     ]
 
