@@ -40,7 +40,8 @@ class Picture:
 OUTAGE = Picture("problems", "ops", "/problems/")
 HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
-    Picture("map", "ann", "/landscape/", height=900),
+    Picture("map", "ann", "/landscape/", height=1_040),
+    Picture("system", "ann", "/systems/order-service/"),
     Picture("editor", "ann", "/integrations/delivery-slots/design/", value="overview.impact_if_down"),
     Picture("writing", "ann", f"{PAYMENTS}/design/", value=f"{RETRIES}.max_retries", height=940),
     Picture("history", "ann", f"{PAYMENTS}/changes/"),

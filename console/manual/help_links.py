@@ -28,6 +28,7 @@ ROUTES_BY_PAGE = {
     "design/history.md#rename-discard-or-delete": (f"{INTEGRATION}/rename/", f"{INTEGRATION}/discard/"),
     "design/retire.md": (f"{INTEGRATION}/deprecate/", f"{INTEGRATION}/retire/"),
     "design/change-sets.md": ("/change-sets/",),
+    "design/systems.md": ("/systems/*/",),
     "design/provider-apis.md": ("/systems/*/apis/",),
     "review/submit.md": (f"{INTEGRATION}/submit/",),
     "review/sign.md": (f"{INTEGRATION}/review/",),
