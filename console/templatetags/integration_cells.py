@@ -77,7 +77,6 @@ def _render_sides(party_systems: list[list[str]]) -> SafeString:
     )
 
 
-@register.simple_tag(name="status")
 def render_status(row: Any) -> SafeString:
     """Render the status of a row from `status.annotate`."""
     return status.decide(row).render()
