@@ -1,9 +1,12 @@
 """Error pages that explain what happened and what to do next."""
 
+import shutil
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from http import HTTPStatus
 
+from django.conf import settings
 from django.core.exceptions import RequestDataTooBig, TooManyFieldsSent
 from django.db import InterfaceError, OperationalError
 from django.http import HttpRequest, HttpResponse, HttpResponseServerError
@@ -52,21 +55,9 @@ TEXTS = {
     ),
 }
 """The title of each error page, and its message and fix if the refusal has none."""
-SERVER_ERROR = {
-    "title": "Something went wrong on our side",
-    "message": "Your changes were not saved. Try again. If it happens again, send the support team the time and the "
-    "URL of this page.",
-}
-UNAVAILABLE = {
-    "title": "The registry is temporarily unavailable",
-    "message": "The database is not responding. Your changes were not saved, but your text is still in the form: go "
-    "back and try again in a minute. Services keep their live settings.",
-}
-DISK_FULL = {
-    "title": "The database's disk is full",
-    "message": "Your changes were not saved, but your text is still in the form. Tell the people who run the registry, "
-    "and try again when they have made room. Services keep their live settings.",
-}
+TRY_AGAIN = "Try again. If it happens again, send the support team the time and the URL of this page."
+FULL_BELOW_BYTES = 16 * 1024 * 1024
+"""PostgreSQL writes its log of changes in files of this size, and stops if it can't."""
 
 
 def render_error(
@@ -109,15 +100,33 @@ def handle_not_found(request: HttpRequest, exception: Exception) -> HttpResponse
 def handle_server_error(request: PageRequest) -> HttpResponse:
     """Answer an unexpected error. The status is 503 while the database is unavailable, so that clients retry."""
     error = sys.exc_info()[1]
-    if error and isinstance(error.__cause__, DiskFull):
-        texts, reason = DISK_FULL, DISK_FULL["title"]
+    full_disk = _describe_full_disk(error)
+    if full_disk:
+        message = f"{full_disk}. Tell the people who run the registry."
     elif is_database_unavailable(error):
-        texts, reason = UNAVAILABLE, None
+        message = "The database is not responding. Try again in a minute."
     else:
-        return HttpResponseServerError(loader.render_to_string("server_error.html", SERVER_ERROR))
-    page = loader.render_to_string("server_error.html", texts)
+        return HttpResponseServerError(_render_server_error(request, "Something went wrong on our side", TRY_AGAIN))
+    message += " Services keep their live settings."
+    page = _render_server_error(request, "The registry is temporarily unavailable", message)
     # The API answers with the reason in place of the page.
-    return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, reason=reason, headers={"Retry-After": "5"})
+    return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, reason=full_disk, headers={"Retry-After": "5"})
+
+
+def _render_server_error(request: HttpRequest, title: str, message: str) -> str:
+    # A GET can be the page after a form that was saved.
+    if request.method != "GET":
+        message += " Your changes were not saved, but your text is still in the form if you go back."
+    return loader.render_to_string("server_error.html", {"title": title, "message": message})
+
+
+def _describe_full_disk(error: BaseException | None) -> str | None:
+    if error and isinstance(error.__cause__, DiskFull):
+        return "The database's disk is full"
+    with suppress(OSError):
+        if is_database_unavailable(error) and shutil.disk_usage(settings.STATE_DIR).free < FULL_BELOW_BYTES:
+            return "The database is not responding, and the registry's disk is full"
+    return None
 
 
 def is_database_unavailable(error: BaseException | None) -> bool:

@@ -44,17 +44,20 @@ def _writes_to_journal() -> bool:
     return journal == f"{stream.st_dev}:{stream.st_ino}"
 
 
-class ValkeyLimit(logging.Filter):
-    """Lets one line a minute about a failure of Valkey pass."""
+class OutageLimit(logging.Filter):
+    """Lets one line a minute pass about a failure of Valkey, and one about the pool's attempts to reach PostgreSQL."""
 
-    quiet_until = 0.0
+    def __init__(self) -> None:
+        super().__init__()
+        self.quiet_until = {"valkey": 0.0, "psycopg.pool": 0.0}
 
     def filter(self, record: logging.LogRecord) -> bool:
-        if record.name != "valkey" and record.funcName not in CELERY_RECONNECTS:
+        subject = "valkey" if record.funcName in CELERY_RECONNECTS else record.name
+        if subject not in self.quiet_until or record.levelno < logging.WARNING:
             return True
-        if monotonic() < self.quiet_until:
+        if monotonic() < self.quiet_until[subject]:
             return False
-        self.quiet_until = monotonic() + 60
+        self.quiet_until[subject] = monotonic() + 60
         return True
 
 

@@ -388,9 +388,9 @@ LOGGING = {
     "version": 1,
     "disable_existing_loggers": False,
     "formatters": {"line": {"()": "server.logs.JsonLine"}},
-    "filters": {"valkey": {"()": "server.logs.ValkeyLimit"}},
+    "filters": {"outage": {"()": "server.logs.OutageLimit"}},
     "handlers": {
-        "stderr": {"class": "logging.StreamHandler", "formatter": "line", "filters": ["valkey"], "stream": sys.stderr}
+        "stderr": {"class": "logging.StreamHandler", "formatter": "line", "filters": ["outage"], "stream": sys.stderr}
     },
     "root": {"handlers": ["stderr"], "level": env("LOG_LEVEL", "INFO")},
     "loggers": {

@@ -1,5 +1,7 @@
 """While the database is down, pages and the API respond that they are unavailable."""
 
+from types import SimpleNamespace
+
 import psycopg
 import pytest
 from django.db import connection
@@ -51,6 +53,21 @@ def test_a_full_disk_is_named(db, address):
     with connection.execute_wrapper(fail_for_lack_of_room):
         response = client.get(address)
     assert response.status_code == 503 and "disk is full" in response.text
+
+
+@pytest.mark.parametrize(("free_bytes", "is_full"), [(4_096, True), (10**9, False)])
+def test_a_stopped_database_is_reported_with_the_registrys_disk(database_is_away, monkeypatch, free_bytes, is_full):
+    monkeypatch.setattr("shutil.disk_usage", lambda _: SimpleNamespace(free=free_bytes))
+    client = Client(raise_request_exception=False)
+    client.cookies["registry_session"] = "x" * 32
+    assert ("disk is full" in client.get("/").text) == is_full
+
+
+def test_only_a_failed_form_says_that_nothing_was_saved(database_is_away):
+    client = Client(raise_request_exception=False)
+    client.cookies["registry_session"] = "x" * 32
+    assert "were not saved" in client.post("/teams/new/").text
+    assert "were not saved" not in client.get("/teams/new/").text
 
 
 def test_other_database_errors_return_500(db, monkeypatch):

@@ -27,11 +27,12 @@ def test_only_the_journal_gets_priorities(tmp_path, is_journal, prefixes):
     ]
 
 
-def test_valkey_is_missed_once_a_minute_and_other_lines_stay(monkeypatch):
-    limit, passed = logs.ValkeyLimit(), []
+@pytest.mark.parametrize("name", ["valkey", "psycopg.pool"])
+def test_a_server_is_missed_once_a_minute_and_other_lines_stay(monkeypatch, name):
+    limit, passed = logs.OutageLimit(), []
     for second in range(0, 130, 5):
         monkeypatch.setattr(logs, "monotonic", lambda second=second: second)
         assert limit.filter(logging.makeLogRecord({"name": "celery.worker.consumer.consumer"}))
-        if limit.filter(logging.makeLogRecord({"name": "valkey"})):
+        if limit.filter(logging.makeLogRecord({"name": name, "levelno": logging.WARNING})):
             passed.append(second)
     assert passed == [0, 60, 120]
