@@ -94,7 +94,9 @@ def env_endpoints(
     """Parse networks with a port, such as 10.1.0.0/16:5672 or [fd00::/8]:5672. The port * matches any port."""
     endpoints = []
     for word in _list_networks(name, default):
-        network, _, port = word.rpartition(":")
+        network, colon, port = word.rpartition(":")
+        if not colon:
+            raise BadEnvironment(f"{name}: {word} has no port. Write {word}:5672, or {word}:* for all ports.")
         try:
             endpoints.append((ipaddress.ip_network(network.strip("[]")), None if port == "*" else int(port)))
         except ValueError as error:

@@ -7,7 +7,15 @@ import pytest
 from kombu.connection import Connection
 
 from server.config.connection_urls import RedisAddress, parse_database_url, parse_mail_url, parse_redis_url
-from server.config.environment import BadEnvironment, env, env_flag, env_int, env_list, load_or_create_secret
+from server.config.environment import (
+    BadEnvironment,
+    env,
+    env_endpoints,
+    env_flag,
+    env_int,
+    env_list,
+    load_or_create_secret,
+)
 
 
 def test_a_variable_wins_over_its_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -120,3 +128,9 @@ def test_stored_secret_is_created_once_with_private_permissions(tmp_path: Path) 
 
     assert (len(bytes.fromhex(secret)), load_or_create_secret(tmp_path / "key")) == (32, secret)
     assert [(path.name, path.stat().st_mode & 0o777) for path in tmp_path.iterdir()] == [("key", 0o600)]
+
+
+def test_a_brokers_network_without_a_port_is_named(monkeypatch):
+    monkeypatch.setenv("BROKER_NETWORKS", "10.1.0.0/16:5672, 10.2.0.0/16")
+    with pytest.raises(BadEnvironment, match=r"10\.2\.0\.0/16 has no port"):
+        env_endpoints("BROKER_NETWORKS")
