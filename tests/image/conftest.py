@@ -7,7 +7,8 @@ import pytest
 
 from server.places import PROJECT
 from tests.image import images
-from tests.image.hosts import HOST_NAME
+from tests.image.hosts import HOST_NAME, create_disk
+from tests.image.repositories import create_repository
 from tests.programs import find_program
 
 
@@ -24,6 +25,12 @@ def resolve_host_name(monkeypatch):
 
 
 @pytest.fixture
+def disk():
+    with create_disk() as folder:
+        yield folder
+
+
+@pytest.fixture
 def checkout(tmp_path):
     """A repository with the project's files as they are now."""
     git, folder = find_program("git"), tmp_path / "checkout"
@@ -34,10 +41,7 @@ def checkout(tmp_path):
         if (PROJECT / name).is_file():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(PROJECT / name, folder / name)
-    author = ("-c", "user.name=Test", "-c", "user.email=test@example.com")
-    for arguments in (("init", "-q"), ("add", "."), (*author, "commit", "-qm", "Add the project")):
-        subprocess.run([git, *arguments], cwd=folder, check=True)
-    return folder
+    return create_repository(folder)
 
 
 @pytest.fixture

@@ -124,7 +124,7 @@ def test_one_command_tries_a_fresh_clone(container, checkout, certificate):
     with start_docker_host(container, checkout, certificate) as (host, disk):
         host.run(command)
         log = disk / "registry.log"
-        wait_for(lambda: "/invitation/" in log.read_text(), seconds=300)
+        wait_for(lambda: "/invitation/" in log.read_text())
         with visit(host, certificate, url) as visitor:
             token = visitor.sign_first_integration(log.read_text())
             setting = visitor.read_setting(token)

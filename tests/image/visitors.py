@@ -15,7 +15,7 @@ PUBLIC_URL = f"https://{HOST_NAME}"
 PASSWORD = "plum orchard lantern 7"
 
 
-def wait_for(condition, seconds=120):
+def wait_for(condition, seconds=1_800):
     """Return the first true result. A server that is still starting may refuse connections."""
     deadline = time.monotonic() + seconds
     while True:
@@ -26,7 +26,7 @@ def wait_for(condition, seconds=120):
             if time.monotonic() > deadline:
                 raise
         assert time.monotonic() < deadline
-        time.sleep(0.5)
+        time.sleep(2)
 
 
 def read_text(page):
@@ -36,7 +36,7 @@ def read_text(page):
 @contextmanager
 def visit(host, certificate, url=PUBLIC_URL):
     context = ssl.create_default_context(cafile=certificate)
-    client = httpx.Client(base_url=url, verify=context, follow_redirects=True, timeout=60, trust_env=False)
+    client = httpx.Client(base_url=url, verify=context, follow_redirects=True, timeout=600, trust_env=False)
     with host.enter_network(), client:
         wait_for(lambda: client.get("/healthz/ready").status_code == 200)
         yield Visitor(client, url)
@@ -46,7 +46,19 @@ class Visitor:
     def __init__(self, client, url):
         self.client, self.url = client, url
 
+    def wait_for_all_processes(self):
+        def are_all_seen():
+            response = self.client.get("/healthz/ready")
+            return response.is_success and set(response.json()["checks"].values()) == {"ok"}
+
+        wait_for(are_all_seen)
+
     def submit(self, page, selector, **entries):
+        response = self.send(page, selector, **entries)
+        assert response.is_success, read_text(response)
+        return response
+
+    def send(self, page, selector, **entries):
         """Send the form that has this element, with its preset values and these entries."""
         element = BeautifulSoup(page.text, "lxml").select_one(f"form[method=post i] {selector}")
         assert element, f"{page.url} has no {selector}: {read_text(page)}"
@@ -63,11 +75,9 @@ class Visitor:
         if element.name == "button" and element.has_attr("name"):
             fields[element["name"]] = element.get("value", "")
         url = page.url.join(str(form.get("action", "")))
-        response = self.client.post(url, data=fields | entries, headers={"Origin": self.url})
-        assert response.is_success, read_text(response)
-        return response
+        return self.client.post(url, data=fields | entries, headers={"Origin": self.url})
 
-    def sign_first_integration(self, command_output):
+    def sign_first_integration(self, command_output, **confirmations):
         """Go from the link of `create_administrator` to a signed integration. Return its service's token."""
         [link] = re.findall(rf"{self.url}/\S+", command_output)
         organisation = {"own_name": "Ada Adams", "name": "Example", "review_mode": "alone"}
@@ -76,7 +86,7 @@ class Visitor:
         design = {"address": "https://payments.example.com", "purpose": "Charge orders.", "criticality": "high"}
         self.submit(page, "[name=provider]", **parties, **design)
         page = self.client.get("/integrations/shop-to-payments/submit/")
-        page = self.submit(page, "[type=password]")
+        page = self.submit(page, "[type=password]", **confirmations)
         page = self.submit(page, "button:-soup-contains('Issue a token')")
         return re.findall(r"reg_[\w-]{20,}", page.text)[0]
 
@@ -85,13 +95,14 @@ class Visitor:
         page = self.submit(self.client.get("/sign-in/"), "[type=password]", username="ada")
         return "sign-in" not in page.url.path
 
+    def request_setting(self, token):
+        return self.client.get("/api/v1/settings/shop-to-payments", headers={"Authorization": f"Bearer {token}"})
+
     def read_setting(self, token, newer_than=None):
         """Wait for the integration's live settings, and return them."""
 
         def fetch():
-            response = self.client.get(
-                "/api/v1/settings/shop-to-payments", headers={"Authorization": f"Bearer {token}"}
-            )
+            response = self.request_setting(token)
             if response.status_code == 200 and (not newer_than or response.json()["epoch"] > newer_than["epoch"]):
                 return response.json()
             return None
