@@ -52,10 +52,13 @@ find_debian_package() {
     go) echo golang ;;
     ip) echo iproute2 ;;
     javac) echo default-jdk-headless ;;
+    mke2fs) echo e2fsprogs ;;
     mvn) echo maven ;;
     nginx) echo nginx-light ;;
     pdftotext) echo poppler-utils ;;
     pg_ctlcluster) echo postgresql ;;
+    qemu-system-x86_64) echo qemu-system-x86 ;;
+    ssh) echo openssh-client ;;
     systemd-analyze) echo systemd ;;
     tinyproxy) echo tinyproxy-bin ;;
     WebKitWebDriver) echo webkit2gtk-driver ;;
@@ -137,6 +140,33 @@ install_image_base() {
     install_into "$tools/image/python" "python=3.14 pip" "Python for the image" \
         micromamba create -q -y -p "$tools/image/python" --relocate-prefix /usr/local -c conda-forge python=3.14 pip
 }
+
+# The file systems of the emulated guests, and of the image that stands in for the Compose file's servers.
+install_guests() {
+    extend_debian debian guest systemd-sysv dbus openssh-server iproute2 procps tiny-initramfs linux-image-cloud-amd64
+    extend_debian guest docker-guest docker.io docker-cli docker-compose git nginx python3
+    extend_debian debian servers postgresql valkey-server prometheus prometheus-alertmanager wget
+}
+
+# extend_debian BASE NAME PACKAGE...: installs the packages into a copy of $tools/image/BASE.
+extend_debian() {
+    base="$tools/image/$1" root="$tools/image/$2"
+    shift 2
+    install_into "$root" "$(cat "$base/.installed") $*" "$*" install_into_copy "$base" "$root" "$@"
+}
+
+install_into_copy() (
+    base=$1 root=$2
+    shift 2
+    cp -aT "$base" "$root" && cp /etc/resolv.conf /etc/hosts "$root/etc" || exit
+    # Keeps the installed servers from starting on this machine.
+    printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" && chmod 755 "$root/usr/sbin/policy-rc.d" || exit
+    DEBIAN_FRONTEND=noninteractive unshare --mount --pid --fork chroot "$root" sh -ec "
+        mount -t proc proc /proc
+        apt-get update
+        apt-get install -y --no-install-recommends -o DPkg::Options::=--force-unsafe-io $*
+        apt-get clean"
+)
 
 # RabbitMQ 4 is part of the next Debian release.
 install_rabbitmq_4() {

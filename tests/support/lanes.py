@@ -68,6 +68,7 @@ LONG_GROUPS = {
         "tests/registry/dead_letters/brokers/test_secured_clusters.py",
     ),
     "editing": ("tests/e2e/test_other_browsers.py",),
+    "engines": ("tests/engines/",),
     "examples": ("tests/sdk/test_example_services.py",),
     "formats": (
         "tests/registry/formats/dialects/test_gateways.py",
