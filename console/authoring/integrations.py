@@ -9,7 +9,7 @@ from django.utils import timezone
 from console.current_user import get_user
 from console.integration import status
 from console.lists import list_pages
-from console.lists.list_pages import MAX_CHOICES, Choice
+from console.lists.list_pages import Choice
 from console.lists.listings import DAY_LABELS, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
@@ -83,7 +83,9 @@ def _label_choices(values: tuple[str, ...]) -> list[Choice]:
 
 
 def _build_menus() -> list_pages.Menus:
-    load_choices = functools.cache(lambda: choices.read("tags", "owners", "teams", "systems", limit=MAX_CHOICES + 1))
+    load_choices = functools.cache(
+        lambda: choices.read("tags", "owners", "teams", "systems", limit=list_pages.MAX_CHOICES + 1)
+    )
     return (
         ("state", "State", lambda: Integration.State.choices),
         ("revision_state", "Latest version", lambda: Revision.State.choices),
