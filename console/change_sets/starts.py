@@ -43,6 +43,7 @@ def new(request: PageRequest) -> HttpResponse:
     if request.method == "POST":
         source = starting.Source(
             fills_in=False,
+            is_from_page=True,
             **{name: typed[name] for name in ("draft", "environment", "system", "successor", "rule")},
         )
         try:

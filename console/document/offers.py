@@ -48,7 +48,7 @@ class BlockOffer:
         pairs = []
         for node in self.build_preview():
             if node.is_value and node.stored not in (None, ()):
-                pairs.append((node.spec.label, [format_value(node, self.names)]))
+                pairs.append((node.label, [format_value(node, self.names)]))
             elif node.spec.kind == "items" and node.stored:
                 pairs.append((node.label, [self._format_row(row) for row in node]))
         return pairs

@@ -6,6 +6,7 @@ from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import documents
 from registry.models import ChangeSet, Integration, Review, SignOff
 from registry.services.authoring import revisions
+from registry.services.change_sets import starting
 from registry.services.review import reviews
 from tests import landscape
 from tests.change_sets import steps
@@ -38,6 +39,13 @@ def copy(change, by):
 
 def load_policy(slug):
     return Review.objects.open().get(integration__slug=slug).record.contracts[0].policy
+
+
+def test_only_a_page_suggests_a_title_with_the_name_of_the_field(ann):
+    steps.edit(SOURCE, set_read(1_500), ann)
+    browse(ann).post("/change-sets/new/", {"draft": SOURCE})
+    assert ChangeSet.objects.get().title == "Change “Read timeout”"
+    assert starting.start_from(starting.Source(draft=SOURCE), by=ann).title == "Change Timeouts, Read"
 
 
 def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):

@@ -16,6 +16,7 @@ from registry.design.change_sets.summaries import SEPARATOR, summarize
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.contracts import HTTP
+from registry.design.record.field_names import rename_labels
 from registry.design.record.findings import Problem
 from registry.models import (
     ChangeSet,
@@ -55,6 +56,8 @@ class Source:
     provider: str = ""
     fills_in: bool = True
     """Whether a copied change also gets the values that the API has always filled in."""
+    is_from_page: bool = False
+    """Whether the title names a field as pages do."""
 
 
 def start_from(source: Source, selection: Selection | None = None, *, by: Person) -> ChangeSet:
@@ -118,12 +121,14 @@ def _start_from_draft(source: Source, selection: Selection | None, *, by: Person
         "after": documents.dump(draft.record),
         "fills_in": source.fills_in,
     }
-    return start(_suggest_title(base.record, draft.record), recipe, [integration.pk, *keys], by=by)
+    return start(_suggest_title(source, base.record, draft.record), recipe, [integration.pk, *keys], by=by)
 
 
-def _suggest_title(before: DesignRecord, after: DesignRecord) -> str:
+def _suggest_title(source: Source, before: DesignRecord, after: DesignRecord) -> str:
     first, *others = summarize(before, after, Verdict()).lines
     title = "Change " + ", ".join(first.label.split(SEPARATOR)[-2:])
+    if source.is_from_page and (name := rename_labels(first.label)) != first.label:
+        title = f"Change “{name.rpartition(SEPARATOR)[2]}”"
     if first.provider:
         title += f" of {first.provider}"
     if others:

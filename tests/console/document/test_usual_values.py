@@ -79,7 +79,7 @@ def test_inserting_everything_leaves_only_blanks_to_fill(catalog, ann, kind):
 
 def test_what_is_shown_is_inserted_and_can_be_undone(client):
     empty = load_revision().document
-    assert "Connect 500 ms Read 2 s Total 10 s" in " ".join(
+    assert "Connect timeout 500 ms Read timeout 2 s Total timeout 10 s" in " ".join(
         find_offer(client, f"{CONTRACT}.policy.timeouts").get_text(" ").split()
     )
     insert_usual(client, f"{CONTRACT}.policy.timeouts")
