@@ -15,6 +15,7 @@ from registry.models import DeadLetterSource, Person, RedriveJob, SourceDestinat
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict
+from registry.support.shortening import shorten
 
 FIELDS = ("origin", "consumer", "topic", "topic_kind")
 MAX_DESTINATIONS = 100
@@ -47,7 +48,7 @@ def propose(source: DeadLetterSource) -> list[str]:
     covered = {source.place, *(destination.origin for destination in source.allowed_destinations)}
     queues = PlaceFinder(source).failure_origins
     covered.update(queue + DRAMATIQ_DELAY_SUFFIX for queue in queues)
-    return [queue for queue in queues if queue not in covered][:MAX_PROPOSALS]
+    return shorten([queue for queue in queues if queue not in covered], MAX_PROPOSALS, "proposed queues")
 
 
 def confirm_used(job: RedriveJob, *, approver: Person) -> None:

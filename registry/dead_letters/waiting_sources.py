@@ -6,6 +6,7 @@ from django.db.models import Exists, OuterRef
 
 from registry.models import DeadLetterSource, IndexedParty, Membership, Person, count_capped
 from registry.models.dead_letters.letters import select_open_since, select_undecided
+from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
 MAX_COUNT = 1_000
@@ -20,7 +21,7 @@ def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
     """
     oldest_first = DeadLetterSource.objects.filter(open_since__isnull=False).order_by("open_since", "pk")
     # Evaluated separately: in a join, PostgreSQL might read all sources before it applies the limit.
-    keys = list(oldest_first.values_list("pk", flat=True)[:MAX_SOURCES])
+    keys = shorten(oldest_first.values_list("pk", flat=True), MAX_SOURCES, "sources of dead letters")
     if not keys:
         return []
     teams = Membership.objects.filter(person=by).values("team__slug")

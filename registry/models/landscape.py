@@ -11,7 +11,7 @@ from django.db import connection
 from django.db.models import Exists, Func, JSONField, OuterRef, Q, QuerySet
 
 from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
-from registry.support.shortening import shorten
+from registry.support.shortening import shorten, widen
 
 from . import catalog
 from .accounts.people import Team
@@ -94,22 +94,23 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
 
     Follows the dependent systems step by step, with one statement per step.
     """
+    limit = widen(MAX_NEAR)
     is_listed = filters.is_in_environment() & ~Q(revision__integration__state=Integration.State.RETIRED)
     parties = IndexedParty.objects.filter(is_listed, system_slug=system).order_by("id")
-    revisions = dict.fromkeys(parties.values_list("revision", flat=True)[: MAX_NEAR + 1])
+    revisions = dict.fromkeys(parties.values_list("revision", flat=True)[: limit + 1])
     visited, frontier = {system}, {system}
     is_cut = False
     for _ in range(MAX_WALK_LENGTH):
-        dependents = list(_select_dependents(frontier, is_listed)[: 2 * MAX_NEAR])
-        is_cut = is_cut or len(dependents) == 2 * MAX_NEAR
+        dependents = list(_select_dependents(frontier, is_listed)[: 2 * limit])
+        is_cut = is_cut or len(dependents) == 2 * limit
         frontier = {dependent for dependent, _ in dependents} - visited
         visited |= frontier
         revisions |= dict.fromkeys(revision for _, revision in dependents)
-        if not frontier or len(revisions) > MAX_NEAR:
+        if not frontier or len(revisions) > limit:
             break
-    near = list(revisions)[:MAX_NEAR]
+    near = shorten(list(revisions), MAX_NEAR, "integrations")[:limit]
     rows = filters.select_versions().filter(pk__in=near).order_by("id").values_list(*COLUMNS)
-    return _build_agreements(list(rows)), not frontier and not is_cut and len(revisions) <= MAX_NEAR
+    return _build_agreements(list(rows)), not frontier and not is_cut and len(revisions) <= limit
 
 
 def list_planned_dependents(system: str, filters: MapFilters) -> list[tuple[str, int]]:

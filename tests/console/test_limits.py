@@ -26,7 +26,6 @@ EXCEPTIONS = {
     "console/catalog/landscape.py MAX_CHOICES": "suggestions of a field that takes any name",
     "console/problems/page.py MAX_TEAMS": "the same",
     "console/problems/outage_cards.py MAX_CALLERS": "only buttons; each caller is listed, with a link",
-    "registry/models/landscape.py MAX_NEAR": "a downtime's page and export say that they only list the nearest",
 }
 """Limits that leave nothing out of a list, or whose rest is told elsewhere."""
 SAYS_SO = re.compile(r"\b(more|only|first|others?|older|next|all|about|false)\b|\d\+", re.IGNORECASE)
@@ -104,6 +103,7 @@ def find_urls_by_limit(client, urls):
     folders = (
         "console",
         "api",
+        "registry/dead_letters",
         "registry/models",
         "registry/services",
         "registry/search",
