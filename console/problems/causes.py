@@ -66,10 +66,9 @@ def _build_row(group: Any, title: str, own_counts: Counter[str], own: Ownership)
         "warning" if group.warnings else "hint",
         title,
         f"({format_count(group.size, 'finding' if group.warnings else 'suggestion')})",
-        first and f"Start with “{own.integrations[first]}”.",
+        first and f"Start with “{own.integrations[first]}”, which is in {own_counts[first]:,}.",
         reverse("problems", query=query),
-        "Open design" if first else "Show",
-        action_url=first
-        and reverse("design", args=[first], fragment="contracts" if group.code in ABOUT_SYSTEMS else None),
+        "Show yours" if first else "Show",
+        action_url=first and reverse("problems", query={**query, "involving": first}),
         integration_slug=first,
     )

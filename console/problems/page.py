@@ -73,6 +73,7 @@ class Sources:
         self.cursor = read_cursor(request.GET)
         self.filters = {name: clean_param(request.GET.get(name, "")) for name in ("rule", "severity", "environment")}
         self.filters["cause"] = clean_param(request.GET.get("cause", ""), MAX_CAUSE_LENGTH)
+        self.filters["involving"] = clean_param(request.GET.get("involving", ""), MAX_CAUSE_LENGTH)
         self.team_slug = clean_param(request.GET.get("team", ""))
 
     @cached_property
@@ -165,6 +166,8 @@ class Sources:
         findings = SurveyFinding.objects.listing(rule=self.filters["rule"], severity=self.filters["severity"])
         if cause := self.filters["cause"]:
             findings = findings.filter(cause=cause)
+        if slug := self.filters["involving"]:
+            findings = findings.filter(involved_slugs__contains=[slug])
         return self._page(findings, "id", lambda page: rows.describe_findings(page, names_rule=not cause))
 
     def read_reviews(self) -> Results:

@@ -32,8 +32,17 @@ def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
 
 def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(chains, paul, mallory):
     for page in (browse(paul).get("/problems/"), browse(mallory).get("/problems/?team=payments")):
-        assert f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”." in text(page)
+        assert f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”, which is in 1." in text(
+            page
+        )
         assert f"For others {BANK}" in text(page)
+
+
+def test_a_team_gets_the_advice_for_its_own_record(chains, paul):
+    browser = browse(paul)
+    url = browser.get("/problems/").context["own_rows"][0].action_url
+    assert "Retry in only one place" in text(browser.get(url))
+    assert "Retry in only one place" not in text(browser.get(url.replace("orders-to-payments", "another")))
 
 
 def test_further_causes_are_one_click_away(chains, mallory, monkeypatch):

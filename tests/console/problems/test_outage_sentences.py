@@ -133,7 +133,7 @@ def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
 def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet, approved, catalog):
     assert "Calls to Payment Service fail" in fleet.run(1, answer_ms=9_000, breaker="half_open")
     fleet.now += timedelta(minutes=6)
-    assert "Nothing that is reported or observed is broken" in fleet.run(1, calls=0, breaker="half_open")
+    assert "No failure is reported. Unmeasured calls can fail unnoticed" in fleet.run(1, calls=0, breaker="half_open")
     for url in ("/", "/integrations/", f"/integrations/{SLUG}/"):
         assert not re.search("Breaker open|Service fail", text(fleet.browser.get(url)))
     checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])

@@ -27,7 +27,9 @@ def list_rows(person, **query):
 
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     page = text(browse(mallory).get("/problems/"))
-    assert "Broken now Nothing that is reported or observed is broken. To tidy up Nothing to tidy up." in page
+    assert (
+        "Broken now No failure is reported. Unmeasured calls can fail unnoticed. To tidy up Nothing to tidy up." in page
+    )
     assert "Calls are not observed in:" in page
 
 

@@ -15,7 +15,7 @@ from ...record.overview import Overview
 from ...record.policy import RateLimit, Retry, Timeouts
 from ...record.topics import Topic as TopicPart
 from ..completeness import CRITICALITIES
-from .chains import Chain, Limit, Network, WorstChain
+from .chains import MAX_CHAIN_LENGTH, Chain, Limit, Network, WorstChain
 from .facts import Call, Facts, Topic
 from .landscape import MAX_NAMED, Landscape, Remark, cross_rule, format_owners, format_route
 
@@ -59,7 +59,8 @@ def _build_retries_remark(call: Call, environment: str, worst: WorstChain, *, is
     first, *others = worst.factors
     factors = " × ".join([format_count(first, "attempt", "attempts"), *(f"{factor:,}" for factor in others)])
     attempts = worst.factors[worst.calls.index(call)]
-    qualifier = "at least " if is_lower_bound or not worst.is_exact else ""
+    may_continue = len(worst.calls) == MAX_CHAIN_LENGTH
+    qualifier = "at least " if is_lower_bound or may_continue or not worst.is_exact else ""
     last = worst.calls[-1].provider
     return Remark(
         call.locate_field("attempts", environment),

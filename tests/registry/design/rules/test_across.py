@@ -344,6 +344,13 @@ def test_adjacent_criticalities_have_no_finding() -> None:
     )
 
 
+def test_a_chain_beyond_the_followed_length_gives_a_lower_bound() -> None:
+    records = [build_record(build_contract(f"s{number}", f"s{number + 1}", retries=1)) for number in range(7)]
+    all_facts = [_extract_facts(f"call-{number}", record) for number, record in enumerate(records)]
+    findings = check_across(Landscape.from_facts(all_facts), all_facts[0], records[0])
+    assert any("= at least 64 calls" in finding.message for finding in findings)
+
+
 def test_numbers_are_lower_bounds_if_the_landscape_is_incomplete() -> None:
     by_slug = {
         "own": build_record(build_contract("a", "b", retries=4)),
