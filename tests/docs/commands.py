@@ -57,7 +57,8 @@ def check_systemctl(arguments):
 
 def check_helm(arguments):
     [chart] = [word for word in arguments if word.startswith("deploy/")]
-    for assignment in arguments[arguments.index("--set") + 1].split(","):
+    [option] = {"--set", "--set-string"}.intersection(arguments)
+    for assignment in arguments[arguments.index(option) + 1].split(","):
         values = yaml.safe_load((PROJECT / chart / "values.yaml").read_text())
         for key in assignment.partition("=")[0].split("."):
             values = values[key]

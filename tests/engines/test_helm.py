@@ -38,18 +38,19 @@ def test_installation_upgrades_and_a_changed_secret(tmp_path, certificate, monke
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
     assert command.main([f"--host={HOST_NAME}", f"--root={tmp_path / 'registry'}"]) == 0
     create_secrets, install = read_commands("kubernetes.md", "Steps")[3:5]
+    upgrade = read_script("kubernetes.md", "Upgrade")
 
     with start_cluster(tmp_path, certificate) as api:
         run("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
         run(create_secrets + install)
         first_pods = wait_for_new_pods(api, {})
 
-        assert "registry-migrate" in run(f"{install.strip()},image.tag={FAILING_TAG}", status=1)
+        assert "registry-migrate" in run(upgrade.replace("0.7.1", FAILING_TAG), status=1)
         assert list_running_pods(api) == first_pods
 
-        run(f"{install.strip()},image.tag=next")
+        run(upgrade)
         second_pods = wait_for_new_pods(api, first_pods)
-        assert set(second_pods.values()) == {"images.example.com/registry:next"}
+        assert set(second_pods.values()) == {"images.example.com/registry:0.7.1"}
 
         run(read_script("kubernetes.md", "Change a Secret"))
         assert {"EMAIL_URL", "SECRET_KEY"} <= api.get(PODS.replace("pods", "secrets/registry")).json()["data"].keys()
