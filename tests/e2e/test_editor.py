@@ -473,7 +473,8 @@ def leave_unsent_yaml(visit, their_field):
     """Ann types a purpose and leaves. She returns after Ben has changed a field."""
     page = visit("ann", "yaml")
     questions = []
-    page.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.accept()))
+    page.on("dialog", lambda dialog: questions.append(dialog.type))
+    page.on("dialog", lambda dialog: dialog.accept())
     text = page.locator("#text")
     set_code(text, text.input_value().replace(load_document()["overview"]["purpose"], "Mine"))
     page.get_by_role("link", name="Document", exact=True).click()

@@ -25,7 +25,7 @@ if [ ! -d $PGDATA ]; then
 fi
 exec setpriv --reuid postgres --regid postgres --init-groups postgres -h '*'
 """
-SERVERS = {
+SERVERS: dict[str, dict[str, object]] = {
     "postgres": {"Entrypoint": ["sh", "-ec", START_POSTGRES], "StopSignal": "SIGINT"},
     "valkey": {"Entrypoint": ["sh", "-c", 'exec "$@" --protected-mode no', "sh"], "WorkingDir": "/data"},
     "prometheus": {"Entrypoint": ["prometheus"]},

@@ -65,7 +65,7 @@ def test_each_save_names_the_masks_that_were_not_found(source, cora):
     browser = browse(cora)
     letters.create_letter(source, **MESSAGES["JSON"])
     for _ in range(2):
-        assert f"{WARNING}: “phone”, “<b>”." in save_masks(browser, source, "phone", "email", "<b>")
+        assert f"{WARNING}: “phone” and “<b>”." in save_masks(browser, source, "phone", "email", "<b>")
 
 
 @pytest.mark.parametrize("line", ["email, phone", "phone;email", " email,phone, "])

@@ -43,6 +43,7 @@ BY_NAME = {
     "IndexedEvent.publisher_slug IndexedEvent.consumer_slugs Handover.system_slug Handover.team_slug "
     "Handover.named_team_slug",
     "only says what was sent": "AnnouncedDeprecation.team_slug AnnouncedDeprecation.provider_slug",
+    "the next comparison replaces it": "SurveyFinding.involved_slugs",
     "is cleared": "Observation.draft_slug",
     "only concerns reviews that were open": "Team.merged_teams",
 }
