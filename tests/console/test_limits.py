@@ -26,6 +26,8 @@ EXCEPTIONS = {
     "console/catalog/landscape.py MAX_CHOICES": "suggestions of a field that takes any name",
     "console/problems/page.py MAX_TEAMS": "the same",
     "console/problems/outage_cards.py MAX_CALLERS": "only buttons; each caller is listed, with a link",
+    "registry/dead_letters/bulk_actions.py MAX_AT_ONCE": "the size of a batch, which can't be 0",
+    "registry/dead_letters/redrives/proposals.py MAX_LETTERS": "the plan refuses a larger redrive",
 }
 """Limits that leave nothing out of a list, or whose rest is told elsewhere."""
 SAYS_SO = re.compile(r"\b(more|only|first|others?|older|next|all|about|false)\b|\d\+", re.IGNORECASE)
@@ -194,8 +196,8 @@ def test_each_lowered_limit_is_told(db, monkeypatch):
                     break
             verdicts[verdict].append(f"{name} on {url}")
 
-    assert verdicts["silent"] == []
-    assert verdicts["leads nowhere"] == []
+    faults = [*verdicts["silent"], *verdicts["leads nowhere"]]
+    assert not faults, "\n".join(faults)
     assert len(verdicts["leads on"]) > 10
 
 

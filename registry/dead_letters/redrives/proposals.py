@@ -16,6 +16,7 @@ from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.redrives import targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, refresh_stale
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, SourceDestination
+from registry.support.shortening import shorten, widen
 
 MAX_QUESTIONS = 20
 ONLY_QUEUE = "It is the only queue that gets such messages."
@@ -55,7 +56,7 @@ def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> l
     rows = unrouted.order_by().values_list(*columns).annotate(count=Count("pk"), example=Max("pk")).order_by("-count")
     proposer = Proposer(source)
     failures = dict.fromkeys((origin, consumer) for conflict, origin, consumer, *_ in rows if conflict and consumer)
-    own_places = {failure: proposer.propose_own_places(*failure) for failure in list(failures)[:MAX_QUESTIONS]}
+    own_places = {failure: proposer.propose_own_places(*failure) for failure in list(failures)[: widen(MAX_QUESTIONS)]}
     divided_origins = {origin for (origin, _), options in own_places.items() if options}
     questions_by_key: dict[str, Question] = {}
     cause_ids = {}
@@ -67,9 +68,8 @@ def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> l
         key = question.key
         questions_by_key.setdefault(key, question).letters += count
         cause_ids[key] = group if key.startswith(targets.CAUSE) else 0
-    questions = sorted(questions_by_key.values(), key=lambda question: (-question.letters, question.key))[
-        :MAX_QUESTIONS
-    ]
+    questions = sorted(questions_by_key.values(), key=lambda question: (-question.letters, question.key))
+    questions = shorten(questions, MAX_QUESTIONS, "questions about destinations")
     causes = DeadLetterGroup.objects.in_bulk([cause_ids[question.key] for question in questions])
     for question in questions:
         question.cause = causes.get(cause_ids[question.key])
