@@ -1,5 +1,6 @@
 """How an SDK calls the provider."""
 
+import socket
 import time
 
 from ..bench import LATE_S, PATIENCE_S, WITHIN_S, Bench, case, case_per_variant
@@ -269,9 +270,12 @@ def a_body_that_is_cut_short_is_retried(bench: Bench) -> None:
 
 @case("calls")
 def an_unsafe_call_is_repeated_if_there_was_no_connection(bench: Bench) -> None:
-    bench.obey(idempotent=False, circuit_breaker={"minimum_calls": 3, "open_seconds": 60})
-    bench.provider.stop()
-    assert bench.call("POST")["error"] == "network"
+    # The port stays bound, so that the server of another case can't get it.
+    with socket.socket() as closed_port:
+        closed_port.bind(("127.0.0.1", 0))
+        endpoint = f"http://127.0.0.1:{closed_port.getsockname()[1]}"
+        bench.obey(endpoint=endpoint, idempotent=False, circuit_breaker={"minimum_calls": 3, "open_seconds": 60})
+        assert bench.call("POST")["error"] == "network"
     assert bench.state()["breakers"]["payments-api"] == "open", "three attempts open the breaker"
 
 
