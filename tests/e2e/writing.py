@@ -18,6 +18,8 @@ class Author:
         self.input_count = 0
 
     def wait(self):
+        # Until its modules have run, a page behaves as it does without JavaScript.
+        self.page.wait_for_load_state("domcontentloaded")
         expect(self.page.locator("body")).not_to_have_attribute("data-busy", "")
 
     def find_block(self, address):
