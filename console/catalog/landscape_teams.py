@@ -26,18 +26,18 @@ def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dic
         is_failing=Q(pk__in=[caller.provider.team_id or 0 for caller in failing]),
         is_own=Exists(Membership.objects.filter(team=OuterRef("pk"), person=by)),
     )
-    shown = shorten(teams.order_by("-is_failing", "-is_own", "name"), MAX_TEAMS, "teams")
+    tile_teams = shorten(teams.order_by("-is_failing", "-is_own", "name"), MAX_TEAMS, "teams")
     states = {}
     for caller in reversed(failing):
         states[caller.provider.slug] = State("bad" if caller.reading.is_broken else "warn", "Calls fail")
     members = defaultdict(list)
-    for team_id, slug, name in systems.filter(team__in=shown).order_by("name").values_list("team", "slug", "name"):
+    for team_id, slug, name in systems.filter(team__in=tile_teams).order_by("name").values_list("team", "slug", "name"):
         members[team_id].append((slug, name, states.get(slug)))
-    context: dict[str, Any] = {"tiles": [(team, members[team.pk]) for team in shown]}
+    context: dict[str, Any] = {"tiles": [(team, members[team.pk]) for team in tile_teams]}
     if filters.team:
         middle = Team.objects.filter(slug=filters.team).first()
     else:
-        middle = next((team for team in shown if team.is_own), None)
+        middle = next((team for team in tile_teams if team.is_own), None)
     if middle:
         own_systems = list(middle.systems.all())
         slugs = {system.slug for system in own_systems}

@@ -137,8 +137,8 @@ class Neighborhood:
                 by_system[slug].append(dependency)
         boxes = [Box(self.systems[slug], self.states.decide(own)) for slug, own in by_system.items()]
         boxes.sort(key=lambda box: (box.state.rank, box.system.name))
-        shown = boxes[: shortening.widen(MAX_BOXES)]
-        return Side(shown, len(boxes) - len(shown))
+        drawn_boxes = boxes[: shortening.widen(MAX_BOXES)]
+        return Side(drawn_boxes, len(boxes) - len(drawn_boxes))
 
     def _build_row(self, dependencies: list[Dependency]) -> Row:
         current = [dependency for dependency in dependencies if not dependency.agreement.is_planned] or dependencies

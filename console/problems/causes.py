@@ -39,11 +39,11 @@ def list_rows(own: Ownership) -> tuple[list[ActionRow], int]:
     )
     ordered: Any = counted.order_by("-warnings", "-size", "first_id")
     groups = list(ordered.values_list("code", "cause", "size", "warnings", named=True))
-    shown = shorten([group for group in groups if (group.code, group.cause) in own_counts], MAX_CAUSES, "causes")
-    shown += shorten([group for group in groups if (group.code, group.cause) not in own_counts], MAX_CAUSES, "causes")
-    names = dict(System.objects.filter(slug__in=[group.cause for group in shown]).values_list("slug", "name"))
+    causes = shorten([group for group in groups if (group.code, group.cause) in own_counts], MAX_CAUSES, "causes")
+    causes += shorten([group for group in groups if (group.code, group.cause) not in own_counts], MAX_CAUSES, "causes")
+    names = dict(System.objects.filter(slug__in=[group.cause for group in causes]).values_list("slug", "name"))
     rows = []
-    for group in shown:
+    for group in causes:
         title = build_title(group.code, group.cause, names)
         rows.append(_build_row(group, title, own_counts[group.code, group.cause], own))
     return rows, sum(group.size for group in groups)

@@ -148,8 +148,8 @@ def choice(value: str | None) -> str:
     return labels.format_choice(value) if value else ""
 
 
-@register.filter
-def listed(words: Iterable[object] | None, conjunction: str = "and") -> SafeString:
+@register.filter("listed")
+def format_word_list(words: Iterable[object] | None, conjunction: str = "and") -> SafeString:
     """Write a list as "A, B and C"."""
     return SafeString(join_words((conditional_escape(str(word)) for word in words or ()), conjunction))
 
