@@ -46,7 +46,7 @@ def landscape(request: PageRequest) -> HttpResponse:
         return render(request, "console/catalog/landscape/selection.html", {"selection": selection})
     links = shorten(view.graph.links, maps.MAX_LISTED, "lines")
     states = States(chain.from_iterable(link.versions for link in links), filters.environment)
-    statuses = {link.key: landscape_lines.summarize(view.graph, link, states) for link in links}
+    statuses = landscape_lines.summarize(view.graph, links, states)
     context: dict[str, Any] = {
         "map_view": view,
         "has_more_observed": has_more_observed,

@@ -2,26 +2,32 @@
 
 from console.catalog.dependencies import Dependency, list_dependencies
 from console.catalog.states import States
-from registry.formats.exporters.landscape import Agreement, Graph, LineStatus, Link
+from registry.formats.exporters.landscape import Graph, LineStatus, Link
 
 
-def summarize(graph: Graph, link: Link, states: States) -> LineStatus | None:
-    """Return the worst state on a line, or else its traffic. None if none of its integrations is in force."""
-    if not link.is_in_force:
-        return None
-    dependencies = []
-    for agreement in link.versions:
-        dependencies += _list_on_line(graph, link, agreement)
-    state = states.decide(dependencies)
-    if state.level == "good":
-        return LineStatus("good", f"✓ {_abbreviate(state.calls_per_minute)} a minute")
-    return LineStatus(state.level, state.text)
+def summarize(graph: Graph, links: list[Link], states: States) -> dict[str, LineStatus | None]:
+    """Return the worst state on each line, or else its traffic. None if none of its integrations is in force."""
+    by_agreement: dict[int, list[Dependency]] = {}
+    statuses: dict[str, LineStatus | None] = {}
+    for link in links:
+        if not link.is_in_force:
+            statuses[link.key] = None
+            continue
+        dependencies = []
+        for agreement in link.versions:
+            if id(agreement) not in by_agreement:
+                by_agreement[id(agreement)] = list_dependencies(agreement)
+            dependencies += _list_on_line(graph, link, by_agreement[id(agreement)])
+        state = states.decide(dependencies)
+        text = f"✓ {_abbreviate(state.calls_per_minute)} a minute" if state.level == "good" else state.text
+        statuses[link.key] = LineStatus(state.level, text)
+    return statuses
 
 
-def _list_on_line(graph: Graph, link: Link, agreement: Agreement) -> list[Dependency]:
+def _list_on_line(graph: Graph, link: Link, candidates: list[Dependency]) -> list[Dependency]:
     start, end = graph.places[link.start], graph.places[link.end]
     dependencies = []
-    for dependency in list_dependencies(agreement):
+    for dependency in candidates:
         if end.kind == "topic":
             is_on_line = (dependency.provider, dependency.name) == (start.key, end.title)
         elif start.kind == "topic":
