@@ -13,6 +13,7 @@ from registry.design.quantities.plurals import join_words
 from registry.support import shortening
 
 register = template.Library()
+register.simple_tag(shortening.shorten)
 
 
 class OmissionsMiddleware:
@@ -25,11 +26,6 @@ class OmissionsMiddleware:
         if omissions.nouns:
             response["Registry-Incomplete"] = ", ".join(sorted(omissions.nouns))
         return response
-
-
-@register.simple_tag
-def shorten(rows: Sequence[Any], limit: int, plural_noun: str) -> list[Any]:
-    return shortening.shorten(rows, limit, plural_noun)
 
 
 @register.filter

@@ -19,5 +19,5 @@ def wrap_in(tag: str, text: str) -> SafeString:
     return format_html("<{0}>{1}</{0}>", mark_safe(tag), text) if tag else format_html("{}", text)  # noqa: S308
 
 
-def join_html(pieces: Iterable[SafeString], separator: str = "") -> SafeString:
-    return mark_safe(separator.join(pieces))  # noqa: S308
+def join_html(pieces: Iterable[SafeString]) -> SafeString:
+    return mark_safe("".join(pieces))  # noqa: S308

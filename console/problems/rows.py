@@ -8,9 +8,10 @@ from django.urls import reverse
 
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
 from console.problems import outage_cards
-from console.templatetags.formatting import anchor, describe_instances
+from console.templatetags.formatting import describe_instances
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import join_words
+from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
 from registry.models import Alert, DeadLetterSource, Observation, Override, SurveyFinding
 from registry.services.authoring import older_versions
@@ -231,7 +232,7 @@ def describe_findings(findings: Iterable[SurveyFinding], *, names_rule: bool) ->
             f"{title}: {finding.integration.name}" if names_rule else finding.integration.name,
             finding.severity,
             f"{message} {finding.fix}",
-            reverse("design", args=[finding.integration.slug], query=query, fragment=anchor(finding.path)),
+            reverse("design", args=[finding.integration.slug], query=query, fragment=get_section(finding.path)),
             "Show",
             finding=finding,
             aside=" ".join(older),

@@ -19,7 +19,7 @@ from console.requests import PageRequest
 from console.text import highlight, visible_text
 from registry.design.compatibility import Effect
 from registry.design.quantities.plurals import join_words
-from registry.design.record import base, labels
+from registry.design.record import base, labels, pointers
 from registry.design.record.durations import UNIT_MS, format_amount
 from registry.design.record.field_names import name_field, rename_labels
 from registry.models import DeadLetter, Integration
@@ -34,6 +34,10 @@ register.simple_tag(icons.render_icon, name="icon")
 register.filter(highlight.keep_indents)
 register.filter(name_field)
 register.filter(rename_labels)
+register.filter("anchor", pointers.get_section)
+register.filter("invisible_characters", visible_text.describe_invisible)
+register.filter("section_title", labels.format_field)
+register.filter("shares", redrive_progress.draw_bar)
 
 # State: (color, shape)
 _STATES = {
@@ -54,8 +58,6 @@ _STATES = {
     "valid": ("is-good", "full"),
     "expired": ("is-out", "past"),
     "revoked": ("is-out", "cross"),
-}
-_STATES |= {
     "on": ("is-good", "done"),
     "behind": ("is-note", "half"),
     "late": ("is-warn", "warning"),
@@ -81,7 +83,6 @@ _STATES |= {
     "set_aside": ("is-out", "past"),
     "done": ("is-good", "done"),
     "discarded": ("is-out", "cross"),
-    "expired": ("is-out", "past"),
     "sending": ("is-note", "half"),
     "sent": ("is-good", "done"),
     "uncertain": ("is-warn", "warning"),
@@ -173,12 +174,6 @@ def visible(text: str | None) -> SafeString:
 
 
 @register.filter
-def invisible_characters(text: str) -> SafeString:
-    """List the invisible characters in a field's text and their positions, or return an empty string."""
-    return visible_text.describe_invisible(text)
-
-
-@register.filter
 def initials(name: str) -> str:
     """Return one or two initials of a name."""
     words = name.split() or ["?"]
@@ -227,12 +222,6 @@ def time_since(since: datetime | None) -> str:
 def parse_time(text: str) -> datetime | None:
     """Parse a time that is stored as text."""
     return datetime.fromisoformat(text) if text else None
-
-
-@register.filter
-def shares(parts: tuple[redrive_progress.Segment, ...]) -> SafeString:
-    """Draw the progress bar of a redrive."""
-    return redrive_progress.draw_bar(parts)
 
 
 @register.filter
@@ -300,17 +289,6 @@ def or_not_stated(value: Any, unit: str = "") -> str | SafeString:
 def toggle_order(order: str, column: str) -> str:
     """Return the order that a click on the header of `column` selects. A second click reverses the order."""
     return f"-{column}" if order == column else column
-
-
-@register.filter
-def anchor(path: str) -> str:
-    """Return the anchor in the document for a pointer."""
-    return path.split(".")[0].split("[")[0]
-
-
-@register.filter
-def section_title(section: str) -> str:
-    return labels.format_field(section)
 
 
 @register.filter

@@ -46,7 +46,7 @@ class Change:
 
     @property
     def section(self) -> str:
-        return self.path.split(".")[0].split("[")[0]
+        return pointers.get_section(self.path)
 
 
 def compare(old: DesignRecord | None, new: DesignRecord) -> list[Change]:

@@ -4,6 +4,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+from . import pointers
+
 MAX_OTHERS = 8
 """The maximum number of integrations that a finding names. A topic may have hundreds."""
 
@@ -67,7 +69,7 @@ class Finding:
     @property
     def section(self) -> str:
         """The section of the finding; "" for the whole record."""
-        return self.path.split(".")[0].split("[")[0]
+        return pointers.get_section(self.path)
 
     @property
     def key(self) -> str:

@@ -84,6 +84,10 @@ def split(pointer: str) -> list[str]:
     return steps
 
 
+def get_section(pointer: str) -> str:
+    return pointer.split(".")[0].split("[")[0]
+
+
 def resolve(part: Part, pointer: str) -> Any:
     """Return the value at `pointer`. Raises KeyError if there is none, and ValueError if the pointer is malformed."""
     value: Any = part

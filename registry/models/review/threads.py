@@ -7,6 +7,8 @@ from django.db import models
 from django.db.models import Count, Exists, F, IntegerField, OuterRef, Q, QuerySet, Subquery
 from django.db.models.functions import Coalesce
 
+from registry.design.record import pointers
+
 from ..accounts.people import Person
 from ..authoring.revisions import Contribution, Revision
 from ..checks import SHA256, both_or_neither, set_exactly_when
@@ -78,7 +80,7 @@ class Thread(models.Model):
     @property
     def section(self) -> str:
         """The section of the thread; "" for the whole record."""
-        return self.path.split(".")[0].split("[")[0]
+        return pointers.get_section(self.path)
 
 
 class CommentQuerySet(models.QuerySet["Comment"]):
