@@ -80,10 +80,12 @@ def _list_other_address_changes(
 
 def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -> dict[str, list[dict[str, Any]]]:
     """A warning is known if the compared text had it with the same words and the same reason."""
-    known = set()
+    earlier_warnings = set()
     if earlier_round:
         reasons = earlier_round.justifications
-        known = {(stored["key"], stored["message"], reasons.get(stored["key"])) for stored in earlier_round.findings}
+        earlier_warnings = {
+            (stored["key"], stored["message"], reasons.get(stored["key"])) for stored in earlier_round.findings
+        }
     groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": [], "hints": []}
     for stored in scoping.redact_stored(review.findings):
         justification = review.justifications.get(stored["key"])
@@ -96,6 +98,6 @@ def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -
         if stored["severity"] == Severity.HINT:
             groups["hints"].append(warning)
             continue
-        is_known = (stored["key"], stored["message"], justification) in known
+        is_known = (stored["key"], stored["message"], justification) in earlier_warnings
         groups["known_warnings" if is_known else "accepted_warnings"].append(warning)
     return groups

@@ -299,7 +299,11 @@ def _render_page(
     }
     if draft is not None:
         context |= {"integration": draft.integration, "revision": draft}
-    status = 400 if "problems" in context or "wrong" in context else 409 if "notice" in context else 200
+    status = 200
+    if "problems" in context or "wrong" in context:
+        status = 400
+    elif "notice" in context:
+        status = 409
     return render(request, "console/authoring/import/preview.html", context, status=status)
 
 

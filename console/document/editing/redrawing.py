@@ -85,13 +85,13 @@ def _list_changed_places(sheet: VersionSheet, page_version: str) -> set[str] | N
     revision = sheet.version.revision
     if page_version == presence.describe_state(sheet.integration):
         return set()
-    known = re.match(rf"draft {revision.pk} ([0-9]{{1,9}}) ", page_version)
-    if not known or not sheet.is_editable or not sheet.is_draft or revision.has_lost_identities:
+    version_match = re.match(rf"draft {revision.pk} ([0-9]{{1,9}}) ", page_version)
+    if not version_match or not sheet.is_editable or not sheet.is_draft or revision.has_lost_identities:
         return None
-    if not 0 < revision.edit_count - int(known[1]) <= MAX_MISSED_EDITS:
+    if not 0 < revision.edit_count - int(version_match[1]) <= MAX_MISSED_EDITS:
         return None
     places: set[str] = set()
-    missed_edits = draft_history.select_edits(revision).filter(number__gt=int(known[1]))
+    missed_edits = draft_history.select_edits(revision).filter(number__gt=int(version_match[1]))
     for changes in missed_edits.values_list("changes", flat=True):
         places.update(change["place"] for change in changes)
     return places

@@ -32,8 +32,8 @@ def has_range(text: str) -> bool:
 
 
 def _list_statuses(text: str) -> list[str]:
-    for known in HTTPStatus:
-        text = re.sub(rf"(?i)\b{known.value} \(?{known.phrase}\b\)?", str(known.value), text)
+    for standard in HTTPStatus:
+        text = re.sub(rf"(?i)\b{standard.value} \(?{standard.phrase}\b\)?", str(standard.value), text)
     text = re.sub(r"(?i)\b([45])xx\b", r"\g<1>00-\g<1>99", text)
     text = re.sub(r"\b([45][0-9]{2}) ?[-–] ?([45][0-9]{2})\b", _list_range, text)
     return [status.strip() for status in re.split(r"(?i),? (?:and|or) |,", text) if status.strip()]

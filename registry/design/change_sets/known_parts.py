@@ -86,9 +86,9 @@ class KnownParts:
         return Template("known", "", "", "bidirectional" if self.events else "synchronous", protocols)
 
     def fill(self, document: Plain) -> None:
-        for contract, known in zip(document["contracts"], self.contracts, strict=True):
-            urls = {row["environment"]: row for row in [*known["base_urls"], *contract.get("base_urls", [])]}
-            contract |= known | {"base_urls": list(urls.values())}
+        for contract, known_fields in zip(document["contracts"], self.contracts, strict=True):
+            urls = {row["environment"]: row for row in [*known_fields["base_urls"], *contract.get("base_urls", [])]}
+            contract |= known_fields | {"base_urls": list(urls.values())}
         consumers = [
             party["system"] for party in document["parties"] if party["role"] == "consumer" and "system" in party
         ]

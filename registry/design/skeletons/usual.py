@@ -139,10 +139,10 @@ def _offer_errors(block: Place, slug: str) -> Offer:
     if not open_rows:
         return Offer(None)
     assert block.contract
-    usual = _select_entries(block, slug)
+    usual_errors = _select_entries(block, slug)
     rows = []
     for row in open_rows:
-        rows.append({"status": row.status, "action": _choose_action(row, block.contract.stored, usual.content)})
+        rows.append({"status": row.status, "action": _choose_action(row, block.contract.stored, usual_errors.content)})
     return Offer(rows)
 
 

@@ -102,16 +102,16 @@ class Ledger:
 
 def _remove_known_numbers(line: str, values: Sequence[str], value_words: set[str]) -> str:
     """Remove each number that is one of the values, together with its unit."""
-    known: list[float] = []
+    known_numbers: list[float] = []
     for value in values:
-        known += numbers.list_numbers(value)
-    del known[MAX_NUMBERS:]
-    is_sum = numbers.is_among(f"{numbers.add_seconds(line):.3f}", known)
+        known_numbers += numbers.list_numbers(value)
+    del known_numbers[MAX_NUMBERS:]
+    is_sum = numbers.is_among(f"{numbers.add_seconds(line):.3f}", known_numbers)
 
     def remove(match: re.Match[str]) -> str:
         if value_words.issuperset(_list_words(match[0])):
             return match[0]
-        if numbers.is_among(match[1], known) or (is_sum and numbers.add_seconds(match[0])):
+        if numbers.is_among(match[1], known_numbers) or (is_sum and numbers.add_seconds(match[0])):
             return " "
         return match[0]
 

@@ -57,4 +57,7 @@ def _list_statements(block: Block) -> Iterator[tuple[int, str, str]]:
             yield block.line, title, operation[0]
     else:
         text = to_plain_text(f"{block.label}: {block.value}" if isinstance(block, Pair) else block.text.split("\n")[0])
-        yield (block.first_text_line or block.line) if isinstance(block, Fence) else block.line, text, text
+        if isinstance(block, Fence) and block.first_text_line:
+            yield block.first_text_line, text, text
+        else:
+            yield block.line, text, text
