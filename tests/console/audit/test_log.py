@@ -4,7 +4,6 @@ from datetime import timedelta
 
 import pytest
 from django.urls import reverse
-from django.utils import timezone
 
 from registry.dead_letters import actions as decided
 from registry.models import Environment, Event, Integration, Person
@@ -51,7 +50,8 @@ def test_log_is_filtered_by_date(approved: Integration, ann: Person) -> None:
     def is_listed(**days: str) -> bool:
         return "revision.approved" in text(browse(ann).get(reverse("audit-log"), days | {"kind": "revision.approved"}))
 
-    today, tomorrow = (f"{timezone.now() + timedelta(days=days):%Y-%m-%d}" for days in (0, 1))
+    approved_at = Event.objects.get(kind="revision.approved").at
+    today, tomorrow = (f"{approved_at + timedelta(days=days):%Y-%m-%d}" for days in (0, 1))
     assert [is_listed(**{"from": day}) for day in (today, tomorrow)] == [True, False]
     assert [is_listed(to=day) for day in ("2020-01-01", today, "9999-12-31")] == [False, True, True]
     assert is_listed(**{"from": "soon"})
