@@ -86,6 +86,7 @@ LONG_GROUPS = {
         "tests/faults/test_release_races.py",
         "tests/planted/",
     ),
+    "refusals": ("tests/refusals/",),
     "released": ("tests/sdk/released/",),
     "sdks": (
         "tests/sdk/test_counted_calls.py",

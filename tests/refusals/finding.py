@@ -1,0 +1,64 @@
+"""Finds the statements that refuse something."""
+
+import ast
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+FOLDERS = ("registry/services", "registry/access", "registry/dead_letters")
+GUARD = re.compile(r"_?(require|refuse)(_|$)")
+"""The name of a function that raises a refusal for its caller."""
+CHECK = re.compile(r"(^|_)(may|check|refusal|obstacle|objection|caution)(_|$)")
+"""The name of a function that returns its refusal."""
+
+
+@dataclass(frozen=True)
+class Refusal:
+    file: str
+    lines: range
+    is_guard: bool
+    """Whether it calls a guard. Such a line also runs when all is well, so it only counts once the guard refuses."""
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.lines.start}: {self.text[:100]}"
+
+
+def list_refusals(project: Path) -> Iterator[Refusal]:
+    for folder in FOLDERS:
+        for path in sorted((project / folder).rglob("*.py")):
+            module = ast.parse(path.read_text("utf-8"))
+            yield from find_refusals(module, path.relative_to(project).as_posix())
+
+
+def find_refusals(node: ast.AST, file: str, function_name: str = "") -> Iterator[Refusal]:
+    if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+        function_name = node.name
+    if isinstance(node, ast.stmt | ast.expr):
+        is_guard = bool(function_name and GUARD.match(get_called_name(node)))
+        if is_guard or is_refusal(node, function_name):
+            lines = range(node.lineno, (node.end_lineno or node.lineno) + 1)
+            yield Refusal(file, lines, is_guard, ast.unparse(node))
+            return
+    for child in ast.iter_child_nodes(node):
+        yield from find_refusals(child, file, function_name)
+
+
+def is_refusal(node: ast.AST, function_name: str) -> bool:
+    if isinstance(node, ast.Raise):
+        return node.exc is not None
+    if isinstance(node, ast.Return | ast.Yield) and node.value and CHECK.search(function_name):
+        return ast.unparse(node.value) == "False" or any(map(is_sentence, ast.walk(node)))
+    return get_called_name(node).endswith(("add_error", "Problem"))
+
+
+def is_sentence(node: ast.AST) -> bool:
+    return isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value.endswith(".")
+
+
+def get_called_name(node: ast.AST) -> str:
+    match node:
+        case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)):
+            return name
+    return ""
