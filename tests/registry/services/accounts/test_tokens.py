@@ -7,8 +7,8 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Event, Person, Token
-from registry.services.accounts import tokens
-from registry.support.errors import Invalid, NotAllowed
+from registry.services.accounts import access, machines, people, tokens
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.queries import QueryLimit
 
@@ -93,3 +93,47 @@ def test_token_needs_a_name_and_a_future_expiry(ann: Person) -> None:
     with pytest.raises(Invalid) as refusal:
         tokens.issue_personal(name="\x00", person=ann, by=ann, expires_at=timezone.now())
     assert [problem.path for problem in refusal.value.problems] == ["name", "expires_at"]
+
+
+@pytest.mark.parametrize("is_read_only", [True, False])
+def test_rotation_keeps_whether_a_token_can_write(ann, is_read_only):
+    old, _ = tokens.issue_personal(name="laptop", person=ann, by=ann, is_read_only=is_read_only)
+    new, _ = tokens.rotate(old, overlap=timedelta(0), by=ann)
+    assert Token.objects.get(pk=new.pk).is_read_only == is_read_only
+
+
+def test_owning_a_machine_account_is_not_enough_to_issue_its_tokens(ann, ada):
+    machine = machines.create(username="pipeline", name="Pipeline", owner=ann, access=people.Access(), by=ada)
+    with pytest.raises(NotAllowed, match="Only administrators can issue"):
+        tokens.issue_personal(name="deploy", person=machine, by=ann)
+
+
+def test_only_an_administrator_changes_a_service_token(speaking_for, ada, ann):
+    token, _ = tokens.issue_service(name="orders", by=ada, **speaking_for)
+    with pytest.raises(NotAllowed, match="Only administrators can issue"):
+        tokens.change(token, name="renamed", expires_at=None, by=ann)
+
+
+def test_an_administrator_cannot_change_a_personal_token(ann, ada):
+    token, _ = tokens.issue_personal(name="laptop", person=ann, by=ann)
+    with pytest.raises(NotAllowed, match="A personal token can't be changed"):
+        tokens.change(token, name="renamed", expires_at=None, by=ada)
+
+
+def test_a_rotated_token_cannot_be_extended(speaking_for, ada):
+    token, secret = tokens.issue_service(name="orders", by=ada, **speaking_for)
+    tokens.rotate(token, overlap=timedelta(0), by=ada)
+    with pytest.raises(Conflict, match="already revoked or rotated"):
+        tokens.change(token, name="orders", expires_at=None, by=ada)
+    assert tokens.find(secret) is None
+
+
+def test_only_an_administrator_sets_when_tokens_pause(ann):
+    with pytest.raises(NotAllowed, match="Only administrators can change"):
+        access.set_token_days(0, by=ann)
+
+
+@pytest.mark.parametrize("days", [-1, 3_651])
+def test_the_days_until_tokens_pause_are_limited(ada, days):
+    with pytest.raises(Invalid, match="days: must be from 0 to 3,650"):
+        access.set_token_days(days, by=ada)
