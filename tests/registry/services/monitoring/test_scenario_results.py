@@ -131,3 +131,11 @@ def test_old_results_are_deleted(draft: Revision, ann: Person) -> None:
     assert scenario_results.prune(at=now + timedelta(days=89)) == 0
     assert scenario_results.prune(at=now + timedelta(days=91)) == 1
     assert get_outcomes(draft) == {}
+
+
+def test_a_system_that_is_no_party_cannot_withdraw_a_result(draft, ann, ada):
+    report(draft, Reported(PAID, "passed"), by=ann)
+    newsletter = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)
+    with pytest.raises(NotAllowed, match="can report test results"):
+        scenario_results.withdraw(draft.integration, to_version(draft), PAID, by=newsletter)
+    assert get_outcomes(draft) == {PAID: "passed"}

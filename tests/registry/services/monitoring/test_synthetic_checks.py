@@ -251,3 +251,9 @@ def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> No
     record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
     planned = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))
     assert [entry.name for entry in planned if isinstance(entry, Alert)] == ["IntegrationCheckFailed"]
+
+
+def test_an_architect_cannot_stop_a_check(check, ann):
+    with pytest.raises(NotAllowed, match="can start and stop its checks"):
+        synthetic_checks.stop(check, by=ann)
+    assert SyntheticCheck.objects.get().due_at is not None

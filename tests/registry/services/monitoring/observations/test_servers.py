@@ -4,13 +4,15 @@ import json
 import time
 
 import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
 from registry.models import Event, ObservedPair, TelemetryServer
 from registry.services import promql
-from registry.services.monitoring.observations import fetching, reading
-from registry.support.errors import Invalid
+from registry.services.monitoring.observations import fetching, reading, servers
+from registry.support.errors import Invalid, NotAllowed
 from server.launching.ports import find_free_port
 from tests import telemetry
 from tests.registry.formats.dialects.certificates import Authority
@@ -95,6 +97,9 @@ def test_password_token_tenant_and_private_authority_are_used(tmp_path):
         {"url": "https://ann:secret@prometheus.example.com"},
         {"label_filter": 'a="b"} or up{'},
         {"tenant_header": "Host", "tenant": "shop"},
+        {"tenant": "büro"},
+        {"secret": "sésame"},
+        {"silent_after_minutes": 2},
         {"authority": "not a certificate"},
         {"errors_query": "", "calls_query": "rate(x[$window])"},
         {"calls_query": "rate(x[5m])", "errors_query": "rate(x[$window])"},
@@ -126,3 +131,34 @@ def test_the_number_of_queries_does_not_depend_on_the_number_of_pairs():
         counts.append((len(requests), len(statements)))
     assert counts[1] == counts[2], "the first reading needs one query less"
     assert len(list_entries("undesigned", "consumer")) == 200
+
+
+def test_only_administrators_connect_and_disconnect_a_server(ann):
+    server = telemetry.connect("https://prometheus.example.com")
+    with pytest.raises(NotAllowed, match="Only administrators can connect telemetry"):
+        servers.connect(server.environment, servers.Connection("https://other.example.com"), by=ann)
+    with pytest.raises(NotAllowed, match="Only administrators can connect telemetry"):
+        servers.disconnect(server, by=ann)
+
+
+def test_a_stored_password_does_not_become_a_token():
+    server = telemetry.connect("https://prometheus.example.com", username="ann", secret="open-up")
+    with pytest.raises(Invalid, match="secret: is a password, which needs a username"):
+        telemetry.connect(server.url)
+
+
+def test_a_certificate_that_is_pasted_with_a_private_key_is_refused(tmp_path):
+    key = ec.generate_private_key(ec.SECP256R1()).private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
+    pem = Authority(tmp_path).file.read_text() + key.decode()
+    with pytest.raises(Invalid, match="authority: contains a private key"):
+        telemetry.connect("https://prometheus.example.com", authority=pem)
+
+
+def test_the_pairs_of_earlier_readings_count_towards_the_limit(monkeypatch):
+    monkeypatch.setattr(reading, "MAX_STORED_PAIRS", 2)
+    telemetry.observe(Calls("shop"), Calls("billing"))
+    telemetry.observe(Calls("search"))
+    assert "more than 2 different pairs lately" in TelemetryServer.objects.get().problem
+    assert set(ObservedPair.objects.values_list("client_name", flat=True)) == {"shop", "billing"}
