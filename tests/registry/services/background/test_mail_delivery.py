@@ -105,3 +105,11 @@ def test_a_password_that_smtp_cannot_send_is_named_but_not_shown(mail_server, se
     settings.EMAIL_HOST_USER, settings.EMAIL_HOST_PASSWORD = "registry", "geheim-ä"
     assert send("ann@example.com") == ["tried"]
     assert OutboxMessage.objects.get().last_error.endswith("in EMAIL_URL may only have ASCII characters.")
+
+
+def test_overdue_mail_that_was_never_tried_points_to_the_worker():
+    outbox.put("mail", {"to": "ann@example.com", "subject": "Hello", "text": "Text"})
+    assert delivery_problems.list_all() == []
+    OutboxMessage.objects.update(next_attempt_at=timezone.now() - timedelta(minutes=3))
+    [problem] = delivery_problems.list_all()
+    assert (problem.text, problem.fix) == ("1 e-mail is waiting.", "Check the worker.")
