@@ -4,6 +4,7 @@ import base64
 import io
 import json
 import math
+from array import array
 from decimal import Decimal
 from functools import lru_cache
 from typing import Any
@@ -14,6 +15,7 @@ from fastavro import _read_py as python_reader
 from .base import MAX_PARSED_SIZE, Decoded, DecodeError, EncodeError, Layer, WriterSchema
 
 NAMED_TYPES = ("record", "error", "enum", "fixed")
+FLOAT_CODES = {"float": "f", "double": "d"}
 NON_FINITE = {"nan": "NaN", "inf": "Infinity", "-inf": "-Infinity"}
 
 
@@ -89,7 +91,7 @@ class _Codec:
         try:
             return _write_datum({"body": datum}, self.wrapper)
         except (ValueError, TypeError, ArithmeticError):
-            raise EncodeError("has a number that is too large for its Avro schema") from None
+            raise EncodeError("has a value that can't be written with its Avro schema") from None
 
     def _resolve(self, schema: Any) -> Any:
         return self.types.get(schema, {"type": schema}) if isinstance(schema, str) else schema
@@ -192,6 +194,8 @@ def _convert_scalar(value: Any, schema: dict[str, Any]) -> Any:
         return base64.b64decode(value, validate=True)
     if schema["type"] in ("float", "double") and value in NON_FINITE.values():
         return float(value)
+    if schema["type"] in FLOAT_CODES and math.isinf(array(FLOAT_CODES[schema["type"]], [value])[0]):
+        raise OverflowError("The number would be written as infinity.")
     if isinstance(value, dict | list):
         raise TypeError("The schema has a single value here.")
     return value

@@ -22,7 +22,7 @@ from kombu import compression, serialization
 from registry.dead_letters import decoding
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.payloads import PlainPayload
-from registry.dead_letters.decoding import EncodeError, WriterSchema
+from registry.dead_letters.decoding import EncodeError, WriterSchema, xml_fields
 from registry.dead_letters.decoding.base import MAX_EXPANDED_SIZE, NoSchemas
 from tests.serializers import ORDER_AVRO, ORDER_PROTO, Producer, compile_proto
 
@@ -350,3 +350,46 @@ def test_protobuf_with_unknown_fields_is_shown_but_not_edited():
     with pytest.raises(EncodeError, match="an edit would lose"):
         edit(payload, a=8)
     assert json.loads(decode(body, schemas=Designed(WriterSchema(old), WriterSchema(new))).body) == {"a": 7, "b": 1}
+
+
+@pytest.mark.parametrize(
+    ("schema", "content", "problem"),
+    [
+        (ORDER_AVRO, bytes(1_000_001), "It is Avro of more than 1,000,000 bytes."),
+        (ORDER_PROTO, bytes(1_000_002), "It is Protobuf of more than 1,000,000 bytes."),
+        (ORDER_PROTO, b"\0\x0a\x09cut", "Its bytes don't fit its Protobuf schema"),
+    ],
+    ids=["large Avro", "large Protobuf", "truncated Protobuf"],
+)
+def test_a_large_or_truncated_body_is_neither_read_nor_written(schema, content, problem):
+    payload = decode(b"\0\0\0\0\x01" + content, schemas=Registered(schema))
+    assert payload.problem.startswith(problem)
+    with pytest.raises(EncodeError, match="can't be decoded"):
+        payload.encode_body()
+
+
+@pytest.mark.parametrize(
+    ("kind", "largest", "too_large", "problem"),
+    [
+        ("float", 3.4028234e38, b"-1e39", "weight must be float"),
+        ("double", 1.7e308, b"1e309", "weight must be double"),
+    ],
+)
+def test_an_edit_does_not_overflow_an_avro_number(kind, largest, too_large, problem):
+    schema = build_record(("weight", kind))
+    body = b"\0\0\0\0\x01" + write_avro(schema, {"weight": largest})
+    payload = decode(body, schemas=Registered(schema))
+    assert payload.encode_body() == body
+    with pytest.raises(EncodeError, match=problem):
+        replace(payload, body=b'{"weight": %s}' % too_large).encode_body()
+
+
+@pytest.mark.parametrize(("depth", "is_read"), [(30, True), (31, False)])
+def test_the_depth_of_xml_is_limited(depth, is_read):
+    assert bool(xml_fields.parse(b"<a>" * depth + b"</a>" * depth)) == is_read
+
+
+def test_an_edit_with_half_a_character_is_not_written_as_avro():
+    payload = decode(b"\0\0\0\0\x01\x02a", schemas=Registered(build_record(("name", "string"))))
+    with pytest.raises(EncodeError, match="has a value that can't be written"):
+        edit(payload, name="\ud83d")
