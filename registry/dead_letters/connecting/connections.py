@@ -295,11 +295,7 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
                 with suppress(UnsupportedOperation):
                     client.list_places()  # Some clients only log in with their first request.
                 return _check_management(broker)
-            count = client.measure_depth().messages
-            if count is None:
-                return ConnectionTest(
-                    True, f"The broker responds, and {place} exists. The broker did not report the number of messages."
-                )
+            count = client.measure_depth().messages  # Only None for a place that is opened as a RabbitMQ stream.
     except NoSuchPlace as missing_error:
         return ConnectionTest(True, f"The broker responds. {missing_error}")
     except Unreachable as error:

@@ -1,4 +1,4 @@
-"""The brokers, each started once per process."""
+"""The brokers, each started once per process, and their credentials."""
 
 import os
 from collections.abc import Iterator
@@ -28,3 +28,15 @@ def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[object, str]
     yield LazyUrls(urls_by_server)
     for context in reversed(contexts):
         context.__exit__(None, None, None)
+
+
+@pytest.fixture
+def aws_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
+    """The only file of the AWS credential chain. No other place has credentials, and no metadata service is asked."""
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        monkeypatch.delenv(name)
+    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+    for name in ("AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_CREDENTIAL_FILE", "BOTO_CONFIG"):
+        (tmp_path / name).touch()
+        monkeypatch.setenv(name, str(tmp_path / name))
+    return tmp_path / "AWS_SHARED_CREDENTIALS_FILE"

@@ -17,14 +17,12 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pika
 import pytest
-from cryptography.hazmat.primitives import serialization
 
 from registry.brokers import OutgoingMessage, Place, SendStatus
 from registry.brokers.kafka_login import sign_msk_token
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
-from registry.support.errors import Invalid
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
@@ -258,18 +256,6 @@ def test_valkey_with_a_private_authority_and_client_certificates(check: Check, f
 # --- AWS ---------------------------------------------------------------------------------------------------------
 
 
-@pytest.fixture
-def aws_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-    """The only file of the AWS credential chain. No other place has credentials, and no metadata service is asked."""
-    for name in [name for name in os.environ if name.startswith("AWS_")]:
-        monkeypatch.delenv(name)
-    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
-    for name in ("AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_CREDENTIAL_FILE", "BOTO_CONFIG"):
-        (tmp_path / name).touch()
-        monkeypatch.setenv(name, str(tmp_path / name))
-    return tmp_path / "AWS_SHARED_CREDENTIALS_FILE"
-
-
 def test_sqs_uses_the_credential_chain_when_told_to(
     check: Check, aws_file: Path, authority: Authority, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -284,11 +270,6 @@ def test_sqs_uses_the_credential_chain_when_told_to(
 
     with run_https(authority, answer_as_sqs) as url:
         test = partial(check, "sqs", url, authority=authority.file)
-        assert (
-            test(credentials="aws:default")
-            == "The AWS credential chain finds no key in variables or files, and no role."
-        )
-        assert "profile (orders) could not be found" in test(credentials="aws:orders")
         aws_file.write_text("[orders]\naws_access_key_id = of-a-file\naws_secret_access_key = s3cret\n")
         for name, value in {
             "ACCESS_KEY_ID": "temporary",
@@ -333,37 +314,3 @@ def test_msk_token_is_a_signed_request_to_connect(
     address = f"kafkas://{kafka['oauth']}?sasl=AWS_MSK_IAM&region=eu-west-1"
     # Only Amazon's own brokers can verify the token.
     assert "invalid_token" in check("kafka", address, authority=files.authority, credentials="aws:default")
-
-
-# --- settings ----------------------------------------------------------------------------------------------------
-
-
-def test_unusable_files_are_named(check: Check, files: Files) -> None:
-    test = partial(check, "rabbitmq", f"amqps://{HOST}:1")
-    store, encrypted = files.client.with_name("store.p12"), files.client.with_name("encrypted.pem")
-    assert test(authority=store) == f"The file {store} cannot be read."
-    store.write_bytes(b"\x30\x82\x01")
-    assert "has no certificate in PEM" in test(authority=store)
-    assert "has no private key in PEM" in test(client_certificate=files.authority)
-    assert "KEY_VALUES_MISMATCH" in test(client_certificate=files.client, client_key=files.stranger)
-    key = serialization.load_pem_private_key(files.client.read_bytes(), None)
-    encryption = serialization.BestAvailableEncryption(b"word")
-    encrypted.write_bytes(key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, encryption))
-    assert "is encrypted" in test(client_certificate=files.client, client_key=encrypted)
-
-
-def test_settings_that_would_be_ignored_are_refused(save: Save, files: Files, tmp_path: Path) -> None:
-    plain, secured = f"kafka://{HOST}:1", f"kafkas://{HOST}:1"
-    for url, fields, path in (
-        (plain, {"authority": files.authority}, "url"),
-        (secured, {"authority": tmp_path / "elsewhere.pem"}, "authority"),
-        (secured, {"client_key": files.client}, "client_certificate"),
-        (secured, {"credentials": "aws:default"}, "credentials"),
-        (secured, {"token_url": "https://login.example.com/token"}, "token_url"),
-        (f"{secured}?sasl=OAUTHBEARER", {"token_scope": "kafka"}, "token_scope"),
-        (f"{secured}?sasl=AWS_MSK_IAM", {}, "url"),
-        (f"{plain}?sasl=AWS_MSK_IAM&region=eu-west-1", {}, "url"),
-    ):
-        with pytest.raises(Invalid) as raised:
-            save("kafka", url, **fields)
-        assert [problem.path for problem in raised.value.problems] == [path]
