@@ -46,9 +46,9 @@ def start_draft(integration: Integration, *, by: Person) -> Revision:
     _refuse_retired(locked_integration)
     if _get_open_revision(locked_integration) is not None:
         raise Conflict("A draft already exists.", "Continue with that draft.")
-    draft = _build_successor(locked_integration, by=by)
-    base = draft.based_on
+    base = locked_integration.in_force
     assert base is not None
+    draft = _build_successor(locked_integration, base, by=by)
     write(locked_integration, draft, base.record, at=draft.created_at)
     locked_integration.current = draft
     locked_integration.save()
@@ -94,9 +94,9 @@ def restore(
 def _restore_into_new(
     integration: Integration, version: Version, event_data: dict[str, Any], *, by: Person
 ) -> Revision:
-    draft = _build_successor(integration, by=by)
-    base = draft.based_on
+    base = integration.in_force
     assert base is not None
+    draft = _build_successor(integration, base, by=by)
     record = _copy_sections(base.record, version.record, event_data["sections"])
     if documents.hash_content(record) == base.content_hash:
         raise Conflict(f"Version {base.version}, which is in force, is identical.", "Start a new draft.")
@@ -119,11 +119,8 @@ def _get_open_revision(integration: Integration) -> Revision | None:
     return integration.current if integration.current_id != integration.in_force_id else None
 
 
-def _build_successor(integration: Integration, *, by: Person) -> Revision:
+def _build_successor(integration: Integration, base: Revision, *, by: Person) -> Revision:
     """Return the unsaved successor of the version in force."""
-    base = integration.in_force
-    if base is None:
-        raise Conflict("No version has been approved yet.", "Continue with the first draft.")
     # Discarded drafts keep their numbers.
     newest = integration.revisions.only("number", "minor", "integration").latest("number")
     return Revision(
