@@ -1,0 +1,71 @@
+"""Promoting, rolling back and withdrawing the records of a change set."""
+
+import pytest
+
+from registry.models import Environment, Review
+from registry.services.change_sets import moving
+from registry.services.change_sets.runs import Action
+from registry.services.live import overrides, releases
+from registry.support.errors import Conflict, NotAllowed
+from tests import landscape
+from tests.change_sets import steps
+from tests.change_sets.test_single_path import shorten_total
+from tests.registry.services.change_sets.actions import SLUG, submit
+from tests.states import shared_fixture
+
+
+@shared_fixture
+def staged(approved, catalog, ann, sign):
+    """A set that was approved as 1.2. Staging has had each version, and Production still serves 1.0."""
+    staging = catalog.environments["staging"]
+    Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
+    sign(steps.submit_alone(steps.edit(SLUG, shorten_total, ann), ann))
+    change_set = steps.start(ann)
+    submit(change_set, ann)
+    sign(Review.objects.open().get())
+    return change_set
+
+
+@pytest.fixture
+def production(staged):
+    return Environment.objects.get(slug="production")
+
+
+def test_a_rollback_returns_to_the_version_before_the_set(staged, catalog):
+    [move] = moving.list_moves(staged, Action.ROLL_BACK, catalog.environments["staging"])
+    assert (move.source.revision.version, move.caution) == ("1.1", "")
+
+
+def test_a_promotion_that_brings_other_changes_has_a_caution(staged, production):
+    [move] = moving.list_moves(staged, Action.PROMOTE, production)
+    assert move.caution == "These versions also differ in changes that are not part of this set."
+
+
+def test_a_promotion_during_an_override_has_a_caution(staged, production, approved):
+    oncall = landscape.create_person("otto", "Otto Oncall", group="on-call")
+    patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
+    overrides.begin(approved, production, patch=patch, minutes=9, reason="Down", by=oncall)
+    [move] = moving.list_moves(staged, Action.PROMOTE, production)
+    assert move.caution == "An override is in effect."
+
+
+def test_only_an_approver_promotes(staged, production, ann):
+    with pytest.raises(NotAllowed, match="Only approvers"):
+        moving.move(staged, Action.PROMOTE, production, {}, reason="", by=ann)
+
+
+def test_a_promotion_needs_a_record(staged, production, zoe):
+    with pytest.raises(Conflict, match="No record is selected that can be promoted in Production"):
+        moving.move(staged, Action.PROMOTE, production, {}, reason="", by=zoe)
+
+
+def test_a_record_that_was_promoted_meanwhile_stops_the_promotion(staged, production, approved, zoe):
+    [move] = moving.list_moves(staged, Action.PROMOTE, production)
+    releases.promote(approved, production, by=zoe)
+    with pytest.raises(Conflict, match="Not all of these records can be promoted now"):
+        moving.move(staged, Action.PROMOTE, production, {move.entry.pk: move.seen_release}, reason="", by=zoe)
+
+
+def test_a_withdrawal_needs_a_record_with_a_review(preview, ann):
+    with pytest.raises(Conflict, match="No record is selected that is in review"):
+        moving.withdraw(preview, [preview.entries.get().pk], reason="Later", discards=False, by=ann)

@@ -1,0 +1,65 @@
+"""Who can correct, hand over and submit a preview, and until when."""
+
+import pytest
+
+from registry.design.change_sets.edits import ASKED
+from registry.models import ChangeSet
+from registry.services.change_sets import previews, runs
+from registry.support.errors import Conflict, Invalid, NotAllowed
+from tests import landscape
+from tests.change_sets import steps
+from tests.registry.services.change_sets.actions import add_house_rule, read_state, submit
+
+
+@pytest.fixture
+def bob(preview):
+    return landscape.create_person("bob", "Bob Baker", group="lead-architects")
+
+
+@pytest.mark.parametrize("username", ["ann", "zoe"])
+def test_only_another_architect_takes_a_preview_over(preview, ann, username):
+    with pytest.raises(Invalid, match="not the username of another architect"):
+        previews.hand_over(preview, username, by=ann)
+
+
+def test_a_preview_is_handed_over_only_once(preview, ann, bob):
+    previews.hand_over(preview, "bob", by=ann)
+    with pytest.raises(NotAllowed, match="only once"):
+        previews.hand_over(preview, "ann", by=bob)
+
+
+def test_only_its_author_discards_a_preview(preview, bob):
+    with pytest.raises(NotAllowed, match="Only its author can change a preview"):
+        previews.discard(preview, by=bob)
+
+
+def test_a_submitted_set_cannot_be_discarded(preview, ann):
+    submit(ChangeSet.objects.get(), ann)
+    with pytest.raises(Conflict, match="no longer a preview"):
+        previews.discard(preview, by=ann)
+
+
+def test_a_preview_is_not_submitted_while_it_is_checked(preview, ann, monkeypatch):
+    monkeypatch.setattr(runs, "MAX_IN_REQUEST", 0)
+    previews.correct(preview, {}, by=ann)
+    with pytest.raises(Conflict, match="still being checked"):
+        submit(preview, ann)
+
+
+def test_a_preview_that_was_corrected_in_another_window_is_not_submitted(preview, ann):
+    state = read_state(preview)
+    previews.correct(preview, {(preview.entries.get().pk, 0): "https://pay.example.net"}, by=ann)
+    with pytest.raises(Conflict, match="has changed since you read it"):
+        submit(preview, ann, state=state)
+
+
+def test_a_preview_without_a_ticked_record_is_not_submitted(preview, ann):
+    with pytest.raises(Conflict, match="No record is ready"):
+        submit(preview, ann, left_out=[preview.entries.get().pk])
+
+
+def test_a_value_that_belongs_to_no_api_fills_only_its_own_cell(approved, ann, ada):
+    require = {"policy.retry.max_retries": {"max": 1}, "policy.circuit_breaker.minimum_calls": {"max": 5}}
+    change_set = steps.start(ann, rule=add_house_rule(require, by=ada))
+    previews.correct(change_set, {(change_set.entries.get().pk, 0): "1"}, by=ann)
+    assert [edit["value"] == ASKED for edit in change_set.entries.get().edits] == [False, True]

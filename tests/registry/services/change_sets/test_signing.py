@@ -1,0 +1,50 @@
+"""Who can sign the records of a change set, and what they are told."""
+
+import pytest
+
+from registry.models import Membership, Review, SignOff
+from registry.services.authoring import attachments, revisions
+from registry.services.catalog import entries
+from registry.services.change_sets import previews, proposing, reading, signing
+from registry.services.review import grouping
+from registry.support.errors import Conflict, NotAllowed
+from tests.change_sets import steps
+from tests.registry.services.change_sets.actions import submit
+from tests.registry.services.change_sets.test_starting import FACT
+
+
+def submit_as_set(draft, by):
+    draft.refresh_from_db()
+    return grouping.group([steps.submit_alone(draft, by)], title="From files", reason="", by=by)
+
+
+def test_a_signature_needs_a_record(preview, zoe):
+    with pytest.raises(Conflict, match="No record is selected"):
+        signing.sign(preview, [], by=zoe, password="zoe")
+
+
+def test_a_record_with_new_files_is_not_signed_in_a_set(draft, ann, zoe):
+    attachments.attach(draft, {"notes.txt": b"Notes"}, by=ann)
+    change_set = submit_as_set(draft, ann)
+    [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), zoe)
+    run = signing.sign(change_set, [waiting.choice], by=zoe, password="zoe")
+    assert "Sign it on its own page" in run.steps.get().refusal
+    assert not SignOff.objects.exists()
+
+
+def test_whoever_proposed_a_set_cannot_approve_it(approved, catalog, ann, zoe, sign):
+    Membership.objects.create(team=catalog.teams["payments"], person=zoe)
+    change_set = proposing.change_fact("payment-service", **FACT, by=zoe)
+    previews.hand_over(change_set, "ann", by=zoe)
+    submit(change_set, ann)
+    with pytest.raises(NotAllowed, match="You edited this record"):
+        sign(Review.objects.open().get(), "approver")
+
+
+def test_the_lead_of_both_sides_is_told_that_their_signature_is_the_last(draft, catalog, ada, ann, cora, sign):
+    entries.save_system(slug="payment-service", name="Payments", team=catalog.teams["checkout"], by=ada)
+    draft.document["parties"][1]["team"] = "checkout"
+    change_set = submit_as_set(revisions.save(draft, draft.document, by=ann, if_match=draft.etag), ann)
+    sign(Review.objects.get(), "author", "platform", "approver")
+    [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), cora)
+    assert (waiting.capacity, waiting.is_last) == ("consumer and provider team lead", True)
