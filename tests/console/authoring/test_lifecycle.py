@@ -11,6 +11,7 @@ from registry.models import Event, Integration, Notice, Person
 from registry.services.authoring import lifecycle
 from registry.services.live import instances
 from registry.support.errors import Conflict, NotAllowed
+from tests.change_sets import steps
 
 RETIRE_URL = "/integrations/orders-to-payments/retire/"
 
@@ -116,4 +117,14 @@ def test_cancelled_retirement_request_keeps_the_integration_active(ann, zoe, cor
     critical.refresh_from_db()
     assert (critical.state, critical.retirement_requested_at, critical.retirement_reason) == ("active", None, "")
     with pytest.raises(Conflict):
+        lifecycle.agree_to_retire(critical, by=zoe)
+
+
+def test_a_review_that_began_after_the_request_stops_the_retirement(ann, zoe, critical):
+    def lower(document):
+        document["overview"].update(criticality="low", purpose="Take the money.")
+
+    lifecycle.retire(critical, by=ann, reason="Replaced.")
+    steps.submit_alone(steps.edit(critical.slug, lower, ann), ann)
+    with pytest.raises(Conflict, match="has an open review"):
         lifecycle.agree_to_retire(critical, by=zoe)
