@@ -151,7 +151,7 @@ class _Resolver:
         if not permissions.may_manage_catalog(self.by):
             self.validator.add_error(path, "is not in the catalog", "Choose a team, or ask an administrator to add it.")
             return None
-        if not (slug := self._require_slug(path, name)):
+        if not (slug := self._derive_slug(path, name)):
             return None
         if added_team := Team.objects.filter(slug=slug).first():
             return added_team
@@ -170,7 +170,7 @@ class _Resolver:
             fix = f"{name} is new to the catalog. Name its team, or correct its name."
             self.validator.add_error(f"{side.role}_team", "is missing", fix)
             return None
-        if not (slug := self._require_slug(side.role, name)):
+        if not (slug := self._derive_slug(side.role, name)):
             return None
         try:
             system = entries.save_system(slug=slug, name=name, team=team, is_external=side.is_external, by=self.by)
@@ -180,7 +180,7 @@ class _Resolver:
         self.additions.append(f"external system {name}" if side.is_external else f"system {name}")
         return system
 
-    def _require_slug(self, path: str, name: str) -> str:
+    def _derive_slug(self, path: str, name: str) -> str:
         slug = derive_slug(name)
         if not slug:
             self.validator.add_error(path, "gives no slug", "Use letters, or add it in the catalog first.")

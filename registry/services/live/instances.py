@@ -61,7 +61,7 @@ def report(
         if reported.refused:
             reason = shorten_reason(reported.refused.reason)
             validator.clean_line(f"integrations.{slug}.refused.reason", reason, max_length=MAX_REASON_LENGTH)
-    _require_bounds(validator, integrations)
+    _validate_bounds(validator, integrations)
     served_slugs = _load_served_slugs(integrations, system, environment)
     for slug in integrations:
         if slug not in served_slugs:
@@ -88,7 +88,7 @@ def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     return deleted_count
 
 
-def _require_bounds(validator: Validator, integrations: Mapping[str, IntegrationReport]) -> None:
+def _validate_bounds(validator: Validator, integrations: Mapping[str, IntegrationReport]) -> None:
     for slug, integration_report in integrations.items():
         names = integration_report.contract_names
         if len(names) > MAX_CONTRACTS:
