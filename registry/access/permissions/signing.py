@@ -232,11 +232,6 @@ class _Eligibility:
         contributions = select_contributions_since_approval(self.review.integration)
         if contributions.filter(person=self.person).exists():
             return "You edited this record since it was last approved, so someone else has to approve it."
-        if authority != self.person and contributions.filter(person=authority).exists():
-            return (
-                f"{authority.name} edited this record since it was last approved, so no one can approve it on "
-                "their behalf."
-            )
         return ""
 
     def _find_sign_off_to_carry(self, role: Role, authority: Person) -> SignOff | None:

@@ -182,7 +182,7 @@ def test_a_delegation_gives_no_second_role(
     sign_as(review, "provider_lead", paul)
 
 
-def test_delegate_cannot_approve_own_or_holders_edits(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
+def test_delegate_cannot_approve_own_edits(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
     mia.groups.add(landscape.get_group("approvers"))
     for person in (zoe, mia):
         person.groups.add(landscape.get_group("lead-architects"))
