@@ -117,3 +117,14 @@ def test_an_integration_in_use_cannot_be_retired(approved: Integration, catalog:
     assert source.reads
     checks = get_states(release_checks.check_retirement(approved))
     assert (checks["instances"], checks["dead_letters"]) == ("failed", "failed")
+
+
+def test_a_version_in_review_cannot_be_retired(review):
+    assert get_states(release_checks.check_retirement(review.integration))["review"] == "failed"
+
+
+def test_a_version_that_the_previous_environment_never_served_is_not_promoted(approved, ada):
+    sandbox = catalogs.save_environment(slug="sandbox", name="Sandbox", position=8, by=ada)
+    catalogs.save_environment(slug="later", name="Later", position=9, promoted_from=sandbox, by=ada)
+    checks = check_release(approved, "later")
+    assert (checks["promotion"], checks["instances"]) == ("failed", "not_checked")

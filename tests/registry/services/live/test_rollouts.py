@@ -191,3 +191,9 @@ def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> N
     approver.post(page, {"act": "complete"})
     assert fleet.read_served_settings()["revision"] == "1.1"
     assert approver.get(page, headers={"HX-Target": "progress"})["HX-Refresh"] == "true"
+
+
+def test_an_alert_in_another_environment_does_not_roll_the_rollout_back(fleet, oncall):
+    rollout = fleet.start()
+    test_safeguard.report(oncall, minutes=0, environment="staging")
+    assert watch_rollout(rollout) == "running"

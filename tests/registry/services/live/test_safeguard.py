@@ -9,7 +9,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.models import Alert, Environment, Event, Integration, Notice, Person, Release, TrafficMinute
-from registry.services.authoring import revisions
+from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from registry.services.monitoring import alerts
 from registry.services.monitoring.alerts import AlertReport
@@ -222,3 +222,17 @@ def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
     releases.publish(approved.revisions.get(major=1, minor=1), Environment.objects.get(slug="production"), by=zoe)
     report(oncall)
     assert get_served_version() == "1.1"
+
+
+@WITH_ROLL_BACK
+def test_a_retired_integration_keeps_its_alert_and_is_not_rolled_back(second, ann, oncall):
+    lifecycle.retire(second, by=ann, reason="Replaced")
+    report(oncall)
+    assert (get_served_version(), Alert.objects.count()) == ("1.1", 1)
+
+
+@WITH_ROLL_BACK
+def test_a_version_that_was_published_twice_goes_back_to_the_one_before(second, catalog, zoe, oncall):
+    releases.publish(second.revisions.latest("number"), catalog.environments["production"], by=zoe)
+    report(oncall)
+    assert get_served_version() == "1.0"

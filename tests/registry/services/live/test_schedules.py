@@ -8,7 +8,7 @@ import pytest
 from django.db import IntegrityError, transaction
 from django.utils import timezone
 
-from registry.models import Environment, Event, Integration, Person, Release, Revision, ScheduledRelease
+from registry.models import Environment, Event, Integration, PendingPromotion, Person, Release, Revision, ScheduledRelease
 from registry.services.authoring import lifecycle
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases, schedules
@@ -196,3 +196,11 @@ def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
     assert Event.objects.filter(kind="release.schedule_refused").count() == 1
     with pytest.raises(IntegrityError, match="scheduled_ended_never_changes"), transaction.atomic():
         ScheduledRelease.objects.update(state="waiting", ended_at=None)
+
+
+@pytest.mark.slow
+def test_a_promotion_stays_pending_until_its_own_environment_has_the_version(second, place, zoe):
+    releases.publish(second, place["local"], by=zoe)
+    assert PendingPromotion.objects.get().environment == place["production"]
+    releases.publish(second, place["production"], by=zoe)
+    assert not PendingPromotion.objects.exists()

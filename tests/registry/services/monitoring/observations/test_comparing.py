@@ -357,3 +357,20 @@ def test_a_rollout_is_judged_by_the_calls_of_pods_that_count_none_themselves(
     rollout.refresh_from_db()
     assert (rollout.state, rollout.source) == ("rolled_back", "OpenTelemetry HTTP client")
     assert rollout.end_note == "40 of 100 calls failed with the new version, and 0 of 100 with the previous one."
+
+
+def check_errors(approved, production):
+    checks = release_checks.check_release(approved, approved.in_force, production)
+    return next(check for check in checks if check.name == "observed_errors")
+
+
+def test_one_failure_in_few_calls_neither_passes_nor_fails_a_release(approved, production):
+    report_minutes((4, 1, "closed"))
+    check = check_errors(approved, production)
+    assert check.state == "not_checked" and check.text.endswith("These are too few to judge.")
+
+
+def test_telemetry_without_calls_does_not_pass_a_release(approved, production):
+    observe(Calls(per_minute=0))
+    check = check_errors(approved, production)
+    assert (check.state, check.text) == ("not_checked", "No calls in Production were counted lately.")
