@@ -7,8 +7,10 @@ from registry.dead_letters.content import contents
 from registry.models import Event, Membership, RedriveJob
 from registry.services.accounts import access
 from registry.services.authoring import integrations, labels, revisions
+from registry.services.review import proposals, threads
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
+from tests.drafts import save_section
 from tests.queries import QueryLimit
 
 
@@ -94,3 +96,31 @@ def test_an_administrator_switches_the_mode(ben, ada, client):
     client.force_login(ben)
     assert client.post("/access/", {"mode": "strict"}).status_code == 403
     assert not access.is_strict()
+
+
+def test_an_architect_of_another_team_answers_no_suggestion(approved, ann, ben):
+    draft = revisions.start_draft(approved, by=ann)
+    thread = threads.open_thread(draft, path="overview.project", text="", proposal="Mine", by=ben)
+    with pytest.raises(NotAllowed, match="belongs to other teams"):
+        proposals.accept(thread.comments.get(), by=ben)
+
+
+def test_a_disabled_account_reads_no_message_that_it_had_opened(letter, oncall):
+    opened_letter = permissions.select_readable_letters(oncall).get()
+    oncall.is_active = False
+    with pytest.raises(NotAllowed, match="account is disabled"):
+        permissions.require_message_reader(oncall, opened_letter)
+
+
+def test_a_team_that_only_a_draft_names_reads_no_messages(approved, letter, ann, ivy):
+    consumer, provider = landscape.DOCUMENT["parties"]
+    draft = revisions.start_draft(approved, by=ann)
+    save_section(draft, "parties", [consumer | {"team": "platform"}, provider], by=ann, if_match=draft.etag)
+    assert not permissions.may_read_messages(ivy, letter.source_id)
+    assert not permissions.select_readable_integrations(ivy)
+
+
+def test_an_external_lead_manages_no_sources(approved, paul):
+    assert permissions.may_manage_sources(paul, approved)
+    paul.is_external = True
+    assert not permissions.may_manage_sources(paul, approved)

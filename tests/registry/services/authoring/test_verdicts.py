@@ -468,3 +468,15 @@ def test_external_users_do_not_learn_the_names_of_other_consumers(judge_sync, an
     assert "Another integration" in browsing.text(page)
     # The help texts of the fields are the same for everyone, and use the verb.
     assert "returns" not in page.text.replace(render_descriptions(), "").lower()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("dispute", "is_carried"), [("", True), ("No one has called it since May.", False)])
+def test_signature_is_not_carried_over_to_a_new_dispute(judge_sync, ann, cora, sign, dispute, is_carried):
+    judge_sync(REFUNDS, API)
+    review = submit(Revision.objects.latest("number"), ann)
+    sign(review, "consumer_lead")
+    reviews.withdraw(review, by=ann, reason="It breaks nobody")
+    review = submit(Revision.objects.latest("number"), ann, dispute=dispute)
+    [offer] = [offer for offer in permissions.list_role_offers(cora, review) if offer.allowed]
+    assert bool(offer.carries) == is_carried

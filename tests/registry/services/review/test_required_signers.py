@@ -171,3 +171,10 @@ def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(dra
     source = letters.create_source(Integration.objects.get(), letters.create_broker(catalog.environments["production"]))
     assert letters.get_integration(source).criticality == "low"
     assert second_person.explain_for_discard(source, 1, by=ann) == "Orders to payments is critical"
+
+
+def test_removed_team_whose_lead_is_deactivated_does_not_block(approved, ann, paul, tess):
+    paul.is_active = False
+    paul.save()
+    give_payments_to_treasury()
+    assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE

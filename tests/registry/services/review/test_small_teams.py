@@ -8,6 +8,8 @@ from django.db import IntegrityError, transaction
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
 from registry.services import coverage
+from registry.services.accounts import machines
+from registry.services.accounts.people import Access
 from registry.services.authoring import labels, revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals, reviews, verification
@@ -280,3 +282,9 @@ def test_a_rule_cannot_name_what_cannot_match(ada, condition):
     with pytest.raises(Invalid) as refusal:
         approvals.save_rule(name="Two", weight=1, minimums=TWO, **condition, by=ada)
     assert [problem.path for problem in refusal.value.problems] == list(condition)
+
+
+def test_a_pipeline_submits_for_someone_who_works_alone(alone, ann, ada):
+    access = Access(roles=frozenset({"lead-architects"}))
+    pipeline = machines.create(username="pipeline", name="Pipeline", owner=ann, access=access, by=ada)
+    assert submit(pipeline).is_alone
