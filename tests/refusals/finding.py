@@ -35,8 +35,8 @@ def list_refusals(project: Path) -> Iterator[Refusal]:
 def find_refusals(node: ast.AST, file: str, function_name: str = "") -> Iterator[Refusal]:
     if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
         function_name = node.name
-    if isinstance(node, ast.stmt | ast.expr):
-        is_guard = bool(function_name and GUARD.match(get_called_name(node)))
+    if function_name and isinstance(node, ast.stmt | ast.expr):
+        is_guard = bool(GUARD.match(get_called_name(node)))
         if is_guard or is_refusal(node, function_name):
             lines = range(node.lineno, (node.end_lineno or node.lineno) + 1)
             yield Refusal(file, lines, is_guard, ast.unparse(node))
@@ -49,12 +49,14 @@ def is_refusal(node: ast.AST, function_name: str) -> bool:
     if isinstance(node, ast.Raise):
         return node.exc is not None
     if isinstance(node, ast.Return | ast.Yield) and node.value and CHECK.search(function_name):
-        return ast.unparse(node.value) == "False" or any(map(is_sentence, ast.walk(node)))
+        return ast.unparse(node.value) == "False" or has_objection(node)
     return get_called_name(node).endswith(("add_error", "Problem"))
 
 
-def is_sentence(node: ast.AST) -> bool:
-    return isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value.endswith(".")
+def has_objection(node: ast.AST) -> bool:
+    """Whether it has a sentence, other than that of a check that passed."""
+    texts = [str(part.value) for part in ast.walk(node) if isinstance(part, ast.Constant)]
+    return "passed" not in texts and any(text.endswith(".") for text in texts)
 
 
 def get_called_name(node: ast.AST) -> str:

@@ -28,6 +28,14 @@ def pytest_configure(config):
     config.pluginmanager.register(Recorder(config, refusals))
 
 
+def list_own_errors(base):
+    for error_class in base.__subclasses__():
+        if error_class.__module__.startswith("registry."):
+            yield error_class
+        else:
+            yield from list_own_errors(error_class)
+
+
 class Recorder:
     def __init__(self, config: pytest.Config, refusals: list[Refusal]) -> None:
         self.config = config
@@ -40,18 +48,20 @@ class Recorder:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtestloop(self):
-        from registry.support.errors import DomainError
+        with pytest.MonkeyPatch.context() as patches, self.coverage.collect():
+            for error_class in list_own_errors(Exception):
+                patches.setattr(error_class, "__init__", self.watch(error_class.__init__))
+            return (yield)
 
-        initialize = DomainError.__init__
+    def watch(self, initialize):
+        """Coverage can't tell whether a call returned or raised, so each new error notes the lines that led to it."""
 
         def note_callers(*arguments, **keywords):
             for frame, line in traceback.walk_stack(inspect.currentframe()):
                 self.refusing_lines.add((frame.f_code.co_filename, line))
             initialize(*arguments, **keywords)
 
-        with pytest.MonkeyPatch.context() as patches, self.coverage.collect():
-            patches.setattr(DomainError, "__init__", note_callers)
-            return (yield)
+        return note_callers
 
     def was_reached(self, refusal: Refusal) -> bool:
         path = str(self.config.rootpath / refusal.file)

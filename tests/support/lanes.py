@@ -117,6 +117,16 @@ LONG_GROUPS = {
     ),
 }
 LANES = (QUICK, GATE, *LONG_GROUPS)
+REFUSALS = "refusals"
+REFUSAL_FILES = (Path(__file__).parents[1] / "refusals" / "gate_files.txt").read_text("utf-8").split()
+"""To reach every refusal, that group repeats the quick tests, and the gate's tests in these files."""
+
+
+def runs_in(test: pytest.Item, lane: str) -> bool:
+    own_lane = find_lane(test)
+    if lane == REFUSALS and own_lane == GATE:
+        return test.nodeid.partition("::")[0] in REFUSAL_FILES and not test.get_closest_marker("brokers")
+    return own_lane == lane or (lane == REFUSALS and own_lane == QUICK)
 
 
 def find_lane(test: pytest.Item) -> str | None:
@@ -143,7 +153,7 @@ def may_have_tests(project: Path, file: Path, lane: str) -> bool:
     name = file.relative_to(project).as_posix()
     if lane == QUICK:
         return find_lane_by_pattern(name) is None
-    if lane in LONG_GROUPS:
+    if lane in LONG_GROUPS and lane != REFUSALS:
         file_patterns = [pattern.partition("::")[0] for pattern in LONG_GROUPS[lane]]
         return bool(compile_patterns(*file_patterns).match(name)) or f'long("{lane}")' in file.read_text("utf-8")
     return True
