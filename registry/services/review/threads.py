@@ -36,7 +36,7 @@ def open_thread(
     notify: bool = True,
     is_markdown: bool = True,
 ) -> Thread:
-    """Start a thread at a JSON Pointer ("" for the whole record), with a comment, a suggested value, or both.
+    """Start a thread at a pointer ("" for the whole record), with a comment, a suggested value, or both.
 
     If several comments are sent together, `notify` is false, and the caller sends the notices.
     """
