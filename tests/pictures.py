@@ -163,7 +163,6 @@ def take(page: Page, picture: Picture) -> None:
     if picture.value:
         Author(page).open(picture.value).select_text()
         scroll_to_block(page, picture.value)
-        page.mouse.move(0, 0)
     save(page, picture.name)
 
 
@@ -173,6 +172,7 @@ def scroll_to_block(page: Page, address: str) -> None:
 
 
 def save(page: Page, name: str) -> None:
+    page.mouse.move(0, 0)
     page.wait_for_load_state("networkidle")
     path = FOLDER / f"{name}.png"
     screenshot = Image.open(io.BytesIO(page.screenshot())).convert("RGB")
