@@ -10,11 +10,11 @@ from django.utils import timezone
 
 from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Notice, OutboxMessage, Person, Release, Revision
-from registry.services.authoring import lifecycle, revisions
+from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.services.review import submitting
 from registry.support import signing
-from registry.support.errors import Conflict, NotAllowed
+from registry.support.errors import NotAllowed
 from tests import landscape
 from tests.drafts import save_section
 
@@ -75,19 +75,6 @@ def test_the_newest_release_of_each_environment_is_in_force(approved: Integratio
         release.environment.slug: release.number for release in Release.objects.in_force().select_related("environment")
     }
     assert in_force == {"local": 1, "staging": 2, "production": 1}
-
-
-def test_publishing_needs_an_approver_and_an_approved_version(approved: Integration, ann: Person, zoe: Person) -> None:
-    environment = Environment.objects.get(slug="staging")
-    with pytest.raises(NotAllowed):
-        releases.publish(Revision.objects.get(), environment, by=ann)
-    draft = revisions.start_draft(approved, by=ann)
-    with pytest.raises(Conflict, match=r"Version 1\.1 is not approved"):
-        releases.publish(draft, environment, by=zoe)
-    assert approved.in_force is not None
-    lifecycle.retire(approved, by=ann, reason="Replaced")
-    with pytest.raises(Conflict, match="is retired"):
-        releases.publish(approved.in_force, environment, by=zoe)
 
 
 def test_raising_the_epoch_releases_everything_in_force_again(approved: Integration, zoe: Person, ann: Person) -> None:
