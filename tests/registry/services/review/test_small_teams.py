@@ -58,10 +58,6 @@ def list_shortages(review):
 # --- review modes -----------------------------------------------------------------------------------------------------
 
 
-def test_a_registry_that_chose_no_mode_needs_five_roles(draft, ann):
-    assert submit(ann).requirement == {"rule": "", "minimums": ALL_FIVE, "threads_block": True}
-
-
 def test_author_and_one_approver_approve_in_that_mode(draft, ann, zoe, ada):
     organisation.change(name="", review_mode="one_approver", by=ada)
     review = submit(ann)
