@@ -1,9 +1,13 @@
 """Who can correct, hand over and submit a preview, and until when."""
 
+from datetime import timedelta
+
 import pytest
+from django.utils import timezone
 
 from registry.design.change_sets.edits import ASKED
 from registry.models import ChangeSet
+from registry.services.catalog import entries
 from registry.services.change_sets import previews, runs
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
@@ -63,3 +67,20 @@ def test_a_value_that_belongs_to_no_api_fills_only_its_own_cell(approved, ann, a
     change_set = steps.start(ann, rule=add_house_rule(require, by=ada))
     previews.correct(change_set, {(change_set.entries.get().pk, 0): "1"}, by=ann)
     assert [edit["value"] == ASKED for edit in change_set.entries.get().edits] == [False, True]
+
+
+@pytest.mark.slow
+def test_only_previews_older_than_thirty_days_are_deleted(preview, ann):
+    old, recent = steps.start(ann), steps.start(ann)
+    submit(preview, ann)
+    for change_set, days in ((preview, 31), (old, 31), (recent, 29)):
+        ChangeSet.objects.filter(pk=change_set.pk).update(created_at=timezone.now() - timedelta(days=days))
+    previews.prune()
+    assert set(ChangeSet.objects.all()) == {preview, recent}
+
+
+@pytest.mark.slow
+def test_a_replaced_consumer_leaves_the_providers_urls_alone(approved, catalog, ann, ada):
+    entries.save_system(slug="shop", name="Shop", team=catalog.teams["checkout"], by=ada)
+    entry = steps.start(ann, system="order-service", successor="shop").entries.get()
+    assert {edit["path"].partition(".")[0] for edit in entry.edits} == {"parties[order-service]"}
