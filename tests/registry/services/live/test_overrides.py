@@ -229,3 +229,35 @@ def approve_next(approved: Integration, ann: Person, sign: Any, change: Any, **c
     problems = [finding for finding in revisions.list_findings(saved) if finding.severity != "hint"]
     notes = {finding.key: "It is a test." for finding in problems}
     sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Next", justifications=notes))
+
+
+def add_timeout(override, minutes):
+    patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 9_000}}}}
+    return overrides.begin(
+        override.integration,
+        override.environment,
+        patch=patch,
+        reason="Slow",
+        minutes=minutes,
+        by=override.begun_by,
+        adds=True,
+    )
+
+
+@pytest.mark.slow
+def test_adding_to_an_override_does_not_shorten_it(override):
+    assert add_timeout(override, minutes=5).expires_at == override.expires_at
+
+
+@pytest.mark.slow
+def test_adding_to_an_expired_override_does_not_bring_its_values_back(override, monkeypatch):
+    monkeypatch.setattr(timezone, "now", lambda: override.expires_at)
+    assert add_timeout(override, minutes=5).patch["contracts"]["payments-api"].keys() == {"timeouts"}
+
+
+@pytest.mark.slow
+def test_the_same_values_for_longer_extend_an_override(approved, production, override, oncall):
+    extended = overrides.begin(
+        approved, production, patch=PATCH, reason="Still down", minutes=120, by=oncall, adds=True
+    )
+    assert extended.expires_at >= override.expires_at + timedelta(hours=1)

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from django.utils import timezone
 
 from registry.models import Environment, Integration, Person, Revision
@@ -128,3 +129,20 @@ def test_a_version_that_the_previous_environment_never_served_is_not_promoted(ap
     catalogs.save_environment(slug="later", name="Later", position=9, promoted_from=sandbox, by=ada)
     checks = check_release(approved, "later")
     assert (checks["promotion"], checks["instances"]) == ("failed", "not_checked")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("used", [{"release": 1}, {"release": 2, "content_hash": "0" * 64}], ids=["older", "other"])
+def test_an_instance_with_other_settings_forbids_a_promotion(approved, catalog, ada, zoe, used):
+    staging = catalog.environments["staging"]
+    catalogs.save_environment(slug="later", name="Later", promoted_from=staging, by=ada)
+    releases.publish(approved.in_force, staging, by=zoe)
+    report(catalog, "staging", **used)
+    assert check_release(approved, "later")["instances"] == "failed"
+
+
+@pytest.mark.slow
+def test_instances_say_nothing_about_a_version_that_they_are_not_served(approved, catalog, ada, ann):
+    catalogs.save_environment(slug="later", name="Later", promoted_from=catalog.environments["staging"], by=ada)
+    report(catalog, "staging")
+    assert check_release(approved, "later", revisions.start_draft(approved, by=ann))["instances"] == "not_checked"

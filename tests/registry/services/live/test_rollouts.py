@@ -5,13 +5,14 @@ from typing import Any
 
 import pytest
 from django.urls import reverse
+from django.utils import timezone
 
 from api.live import shapes
 from registry.delivery.rollouts import Calls, hash_instance_name
 from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
-from registry.services.live.instances import IntegrationReport, Refusal
+from registry.services.live.instances import Counters, IntegrationReport, Refusal
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
@@ -197,3 +198,45 @@ def test_an_alert_in_another_environment_does_not_roll_the_rollout_back(fleet, o
     rollout = fleet.start()
     test_safeguard.report(oncall, minutes=0, environment="staging")
     assert watch_rollout(rollout) == "running"
+
+
+@pytest.mark.slow
+def test_an_alert_that_is_not_critical_does_not_stop_a_rollout(fleet, oncall):
+    rollout = fleet.start()
+    test_safeguard.report(oncall, minutes=0, severity="high")
+    assert watch_rollout(rollout) == "running"
+
+
+@pytest.mark.slow
+def test_an_alert_that_ended_long_ago_does_not_stop_a_rollout(fleet, oncall):
+    test_safeguard.report(oncall, minutes=-60)
+    fleet.integration.alerts.update(ended_at=timezone.now() - timedelta(minutes=30))
+    assert watch_rollout(fleet.start()) == "running"
+
+
+@pytest.mark.slow
+def test_an_instance_that_is_behind_takes_no_part_in_a_rollout(fleet):
+    fleet.report("stuck", IntegrationReport(1, counters={"payments-api": Counters(100, 0)}))
+    assert fleet.start().total_instances == 4
+
+
+@pytest.mark.slow
+def test_a_rollout_goes_back_if_only_the_previous_version_still_reports(fleet):
+    rollout = fleet.start()
+    fleet.call()
+    fleet.report("survivor", IntegrationReport(rollout.release.number, fleet.old.content_hash), rollout.due_at)
+    assert watch_rollout(rollout, is_due=True) == "rolled_back"
+
+
+@pytest.mark.slow
+def test_a_rollout_is_judged_by_its_own_tolerance(fleet):
+    rollout = fleet.start(tolerance_percent=40)
+    fleet.call(failures=30)
+    assert watch_rollout(rollout) == "running"
+
+
+@pytest.mark.slow
+def test_a_rollout_serves_the_address_of_its_environment(fleet):
+    fleet.start()
+    contracts = fleet.read_served_settings()["rollout"]["contracts"]
+    assert contracts["payments-api"]["endpoint"] == "https://payments.example.com/v1"

@@ -62,10 +62,11 @@ def report(
     severity: str = "critical",
     environment: str = "production",
     name: str = "IntegrationErrorRate",
+    integration: str = "orders-to-payments",
 ) -> None:
     started_at = timezone.now() + timedelta(minutes=minutes)
     alert = AlertReport(
-        integration="orders-to-payments",
+        integration=integration,
         environment=environment,
         fingerprint=f"f{minutes}",
         name=name,

@@ -8,12 +8,22 @@ import pytest
 from django.db import IntegrityError, transaction
 from django.utils import timezone
 
-from registry.models import Environment, Event, Integration, PendingPromotion, Person, Release, Revision, ScheduledRelease
+from registry.models import (
+    Environment,
+    Event,
+    Integration,
+    PendingPromotion,
+    Person,
+    Release,
+    Revision,
+    ScheduledRelease,
+)
 from registry.services.authoring import lifecycle
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases, schedules
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.registry.services.live.test_overrides import approve_next
+from tests.states import shared_fixture
 
 SOON = timedelta(hours=2)
 
@@ -204,3 +214,44 @@ def test_a_promotion_stays_pending_until_its_own_environment_has_the_version(sec
     assert PendingPromotion.objects.get().environment == place["production"]
     releases.publish(second, place["production"], by=zoe)
     assert not PendingPromotion.objects.exists()
+
+
+@shared_fixture
+def chain(approved, ada):
+    """Two environments without releases. The second is promoted from the first."""
+    sandbox = catalogs.save_environment(slug="sandbox", name="Sandbox", by=ada)
+    return sandbox, catalogs.save_environment(slug="later", name="Later", promoted_from=sandbox, by=ada)
+
+
+@pytest.mark.slow
+def test_overdue_releases_are_made_in_the_order_of_their_times(approved, chain, zoe):
+    sandbox, later = chain
+    due_at = timezone.now() + SOON
+    mistaken = schedules.schedule(approved.in_force, sandbox, due_at=due_at, by=zoe)
+    last = schedules.schedule(approved.in_force, later, due_at=due_at + SOON, by=zoe)
+    schedules.cancel(mistaken, by=zoe)
+    schedules.schedule(approved.in_force, sandbox, due_at=due_at, by=zoe)
+    assert schedules.release_due(at=last.due_at) == 2
+
+
+@pytest.mark.slow
+def test_a_promotion_is_only_scheduled_after_the_release_that_it_needs(approved, chain, zoe):
+    sandbox, later = chain
+    first = schedules.schedule(approved.in_force, sandbox, due_at=timezone.now() + SOON, by=zoe)
+    with pytest.raises(Conflict, match="only gets versions from Sandbox"):
+        schedules.schedule(approved.in_force, later, due_at=first.due_at, by=zoe)
+
+
+@pytest.mark.slow
+def test_a_first_version_waits_for_its_promotion_to_production(review, catalog, sign):
+    Environment.objects.filter(slug="production").update(
+        release_policy="promote", promoted_from=catalog.environments["staging"]
+    )
+    sign(review)
+    assert [pending.environment.slug for pending in PendingPromotion.objects.all()] == ["production"]
+
+
+@pytest.mark.slow
+def test_a_promotion_does_not_serve_what_the_previous_environment_lacks(approved, second, place, ada, zoe):
+    later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
+    assert releases.promote(approved, later, by=zoe).revision.version == "1.0"
