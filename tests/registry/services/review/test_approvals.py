@@ -22,7 +22,7 @@ from registry.models import (
     Revision,
     SignOff,
 )
-from registry.services.accounts import delegations
+from registry.services.accounts import delegations, people
 from registry.services.review import approvals, reviews, submitting
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -352,3 +352,50 @@ def test_delegation_uses_the_given_time(cora: Person, mia: Person) -> None:
     assert delegation.created_at == at
     assert not Delegation.objects.in_force(at + timedelta(days=3)).exists()
     assert Delegation.objects.in_force(at).get() == delegation
+
+
+@pytest.mark.slow
+def test_nobody_signs_for_a_deactivated_holder(review, cora, mia, ada):
+    delegate(cora, mia)
+    people.set_active(cora, is_active=False, by=ada)
+    with pytest.raises(NotAllowed, match="Only a lead"):
+        sign_as(review, "consumer_lead", mia)
+
+
+@pytest.mark.slow
+def test_a_delegation_is_of_no_use_to_a_third_person(review, cora, paul, mia):
+    delegate(cora, paul)
+    with pytest.raises(NotAllowed, match="Only a lead"):
+        sign_as(review, "consumer_lead", mia)
+
+
+@pytest.mark.slow
+def test_a_delegate_who_moved_to_another_team_does_not_sign(review, catalog, cora, mia):
+    delegate(cora, mia)
+    mia.memberships.update(team=catalog.teams["payments"])
+    with pytest.raises(NotAllowed, match="Only a lead"):
+        sign_as(review, "consumer_lead", mia)
+
+
+@pytest.mark.slow
+def test_a_signature_for_someone_else_is_not_carried_over_as_ones_own(review, ann, cora, mia):
+    delegate(cora, mia)
+    sign_as(review, "consumer_lead", mia)
+    mia.memberships.update(is_lead=True)
+    second = start_next_round(review, ann, "consistency", {"model": "strong"})
+    assert [offer.carries for offer in permissions.list_role_offers(mia, second) if offer.allowed] == [None]
+
+
+@pytest.mark.slow
+def test_delegations_can_follow_each_other_without_a_gap(cora, paul, mia):
+    middle = delegate(cora, mia, starts_at=timezone.now() + timedelta(days=1))
+    delegate(cora, paul, ends_at=middle.starts_at)
+    delegate(cora, paul, starts_at=middle.ends_at, ends_at=middle.ends_at + timedelta(days=1))
+    assert Delegation.objects.count() == 3
+
+
+@pytest.mark.slow
+def test_deleting_a_rule_keeps_the_others(ada):
+    kept = save_rule(ada, name="Kept", weight=20)
+    approvals.delete_rule(save_rule(ada), by=ada)
+    assert list(ApprovalRule.objects.all()) == [kept]

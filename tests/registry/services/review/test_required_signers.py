@@ -178,3 +178,24 @@ def test_removed_team_whose_lead_is_deactivated_does_not_block(approved, ann, pa
     paul.save()
     give_payments_to_treasury()
     assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
+
+
+def test_added_team_without_a_lead_still_has_to_sign(approved, ann, tess):
+    tess.memberships.all().delete()
+    assert submit(ann, parties=[CONSUMER, PROVIDER, TREASURY]).minimums == ALL_FIVE | {"provider_lead": 2}
+
+
+def test_added_team_signs_if_a_shared_lead_might_not(approved, catalog, ann, tess):
+    Membership.objects.create(team=catalog.teams["payments"], person=tess, is_lead=True)
+    assert submit(ann, parties=[CONSUMER, PROVIDER, TREASURY]).minimums == ALL_FIVE | {"provider_lead": 2}
+
+
+def test_a_mere_member_does_not_stand_for_an_added_team(approved, ann, paul, tess):
+    Membership.objects.create(team=Team.objects.get(slug="treasury"), person=paul)
+    assert submit(ann, parties=[CONSUMER, PROVIDER, TREASURY]).minimums == ALL_FIVE | {"provider_lead": 2}
+
+
+def test_removed_team_that_only_the_author_leads_does_not_block(approved, ann, paul, tess):
+    paul.memberships.update(person=ann)
+    give_payments_to_treasury()
+    assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE

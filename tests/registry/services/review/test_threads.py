@@ -6,9 +6,23 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 
-from registry.models import Comment, Event, Integration, OutboxMessage, Person, Review, Revision, SignOff, Thread
-from registry.services.review import proposals, reviews, threads
+from registry.models import (
+    Comment,
+    Event,
+    Integration,
+    OutboxMessage,
+    PendingComment,
+    Person,
+    Review,
+    Revision,
+    SignOff,
+    Thread,
+)
+from registry.services.authoring import integrations
+from registry.services.review import pending, proposals, reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from tests import landscape
+from tests.states import shared_fixture
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 
@@ -147,3 +161,31 @@ def test_participants_are_notified_of_comments(review: Review, ann: Person, cora
 def test_only_the_author_revises_a_text_in_review(review: Review, cora: Person) -> None:
     with pytest.raises(NotAllowed):
         reviews.revise(review, review.record, by=cora, reason="x")
+
+
+@shared_fixture
+def other_draft(review, ann):
+    return integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann).current
+
+
+@pytest.mark.slow
+def test_an_approval_leaves_the_threads_of_another_integration_open(review, other_draft, zoe, sign):
+    threads.open_thread(other_draft, path="", text="Why now?", by=zoe)
+    sign(review, "author", "consumer_lead", "provider_lead", "platform")
+    reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash, resolve_own=True)
+    assert (Review.objects.get().state, Thread.objects.get().is_resolved) == ("approved", False)
+
+
+@pytest.mark.slow
+def test_an_approval_leaves_the_comments_on_another_integration_pending(review, other_draft, cora, sign):
+    comment = pending.add(other_draft, text="Why now?", by=cora)
+    sign(review)
+    assert list(PendingComment.objects.all()) == [comment]
+
+
+@pytest.mark.slow
+def test_an_approver_does_not_resolve_an_objection_to_their_own_text(review, ann, cora):
+    ann.groups.add(landscape.get_group("approvers"))
+    thread = open_thread(review, cora)
+    with pytest.raises(NotAllowed):
+        threads.resolve(thread, by=Person.objects.get(pk=ann.pk))
