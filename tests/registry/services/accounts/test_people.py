@@ -1,6 +1,7 @@
 """Who may manage accounts, and which changes are refused."""
 
 import pytest
+from allauth.socialaccount.models import SocialAccount
 from django.db import connection
 
 from registry.models import Person
@@ -101,3 +102,31 @@ def test_recovery_codes_need_a_second_factor(ann):
 def test_an_unknown_schedule_for_news_is_refused(ann):
     with pytest.raises(Invalid, match="news_mail: is not one of the choices"):
         preferences.choose_mail(ann, wants_mail=True, news_mail="yearly")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("obstacle", ["deactivated", "external", "auditor", "no single sign-on"])
+def test_an_administrator_who_cannot_act_does_not_replace_the_last_one(ada, second_administrator, settings, obstacle):
+    assert not people.removes_last_administrator(ada, Access())
+    second_administrator.is_active = obstacle != "deactivated"
+    second_administrator.is_external = obstacle == "external"
+    second_administrator.save()
+    settings.OIDC_ONLY = obstacle == "no single sign-on"
+    if obstacle == "auditor":
+        second_administrator.groups.add(landscape.get_group("auditors"))
+    assert people.removes_last_administrator(ada, Access())
+
+
+@pytest.mark.slow
+def test_an_administrator_cannot_redirect_the_invitation_of_a_superuser(ada):
+    people.create_administrator(username="sam", name="Sam Stone", email="sam@example.com")
+    with pytest.raises(Invalid, match="email: can only be changed by a superuser"):
+        people.change_profile(Person.objects.get(username="sam"), name="Sam Stone", email=ada.email, by=ada)
+
+
+@pytest.mark.slow
+def test_a_new_invitation_ends_the_single_sign_on_of_that_person_only(ada, ann):
+    for person in (ada, ann):
+        SocialAccount.objects.create(user=person, provider="company", uid=person.username)
+    people.invite_again(ann, by=ada)
+    assert [account.uid for account in SocialAccount.objects.all()] == ["ada"]
