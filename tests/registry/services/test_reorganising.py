@@ -1,10 +1,13 @@
 """Which reorganisations are refused, and which wait for a second person."""
 
 import pytest
+from model_bakery import baker
 
-from registry.models import AccessPolicy, Membership, Reorganisation, Team
+from registry.models import AccessPolicy, Integration, Membership, Reorganisation, Review, Team, Webhook
 from registry.services.accounts import machines, people
+from registry.services.catalog import entries
 from registry.services.reorganising import kinds, previews, requests
+from registry.services.review import approvals
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.states import shared_fixture
 
@@ -99,3 +102,57 @@ def test_the_request_of_a_former_administrator_is_not_carried_out(waiting, ada, 
     with pytest.raises(NotAllowed, match="Only administrators can change teams"):
         requests.agree(waiting, by=zoe, seen=seen)
     assert load_team() == "payments"
+
+
+@pytest.mark.slow
+def test_an_approval_rule_follows_its_team_into_a_merger(catalog, ada):
+    rule = approvals.save_rule(
+        name="Money", weight=1, minimums={"author": 1, "approver": 2}, teams=["payments"], by=ada
+    )
+    start(("merge", "payments", "checkout"), ada)
+    rule.refresh_from_db()
+    assert "checkout" in rule.teams
+
+
+@pytest.mark.slow
+def test_a_merger_moves_only_the_webhooks_of_the_old_team(catalog, ada):
+    for team in ("payments", "platform"):
+        baker.make(Webhook, name=team, team=team, format="cloudevents", sealed_url="", created_by=ada)
+    start(("merge", "payments", "checkout"), ada)
+    assert dict(Webhook.objects.values_list("name", "team")) == {"payments": "checkout", "platform": "platform"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("old_team", "team"), [("platform", "checkout"), ("checkout", "platform")])
+def test_a_merged_team_signs_in_the_roles_of_both(catalog, ada, old_team, team):
+    start(("merge", old_team, team), ada)
+    assert Team.objects.get(slug=team).is_platform
+
+
+@pytest.mark.slow
+def test_a_member_who_leads_another_team_stays_a_member_in_a_merger(catalog, ada, ivy):
+    Membership.objects.create(team=catalog.teams["payments"], person=ivy)
+    start(("merge", "payments", "checkout"), ada)
+    assert dict(ivy.memberships.values_list("team__slug", "is_lead")) == {"checkout": False, "platform": True}
+
+
+@pytest.mark.slow
+def test_an_open_review_can_be_signed_after_two_mergers(review, ada, mallory):
+    entries.save_team(slug="billing", name="Billing", by=ada)
+    entries.save_team(slug="finance", name="Finance", leads=[mallory], by=ada)
+    start(("merge", "payments", "billing"), ada)
+    start(("merge", "billing", "finance"), ada)
+    assert list(Review.objects.waiting_for(mallory)) == [review]
+
+
+@pytest.mark.slow
+def test_what_a_leaver_created_stays_with_its_owner(integration, ada, cora):
+    Integration.objects.update(owner=cora)
+    start(("leave", "ann", "paul"), ada)
+    assert Integration.objects.get().owner == cora
+
+
+@pytest.mark.slow
+def test_a_successor_keeps_their_own_roles(catalog, ada, ann, zoe):
+    start(("leave", "zoe", "ann"), ada)
+    assert people.get_access(ann).roles == {"lead-architects"}
