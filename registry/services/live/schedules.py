@@ -158,6 +158,8 @@ def _require_schedulable(
     before = releases.get_in_force(integration, environment)
     if before is not None and before.revision_id == revision.pk:
         raise Conflict(f"{environment.name} serves {revision.version} already.", "There is nothing to schedule.")
+    if before is not None and before.revision.number > revision.number:
+        raise Conflict(f"{environment.name} serves the newer version {before.revision.version}.", "Roll back instead.")
 
 
 def _select_waiting(integration: Integration) -> QuerySet[ScheduledRelease]:

@@ -159,6 +159,13 @@ def test_what_is_served_is_not_scheduled(fleet):
         schedule(fleet)
 
 
+def test_an_older_version_is_refused_at_once_and_not_when_it_is_due(fleet):
+    publish(fleet)
+    fleet.new = fleet.old
+    with refused(Conflict, r"serves the newer version 1\.1"):
+        schedule(fleet)
+
+
 def test_a_schedule_does_not_repeat_a_colleagues_release(fleet):
     scheduled = schedule(fleet)
     publish(fleet)
