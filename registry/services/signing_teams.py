@@ -126,7 +126,9 @@ class _Side:
 
 def _load_leads(teams: set[str], author: Person) -> defaultdict[str, set[int]]:
     """Return the IDs of the leads who can sign, by team."""
-    memberships = Membership.objects.filter(team__slug__in=teams, is_lead=True, person__is_active=True)
+    memberships = Membership.objects.filter(
+        team__slug__in=teams, is_lead=True, person__is_active=True, person__is_machine=False
+    )
     leads = defaultdict(set)
     for team, person in memberships.exclude(person=author).values_list("team__slug", "person"):
         leads[team].add(person)

@@ -7,6 +7,8 @@ from registry.access import permissions
 from registry.dead_letters import second_person
 from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
 from registry.services import requirements
+from registry.services.accounts import machines
+from registry.services.accounts.people import Access
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals, reviews, submitting
@@ -199,3 +201,11 @@ def test_removed_team_that_only_the_author_leads_does_not_block(approved, ann, p
     paul.memberships.update(person=ann)
     give_payments_to_treasury()
     assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
+
+
+def test_removed_team_that_only_a_machine_leads_does_not_block(approved, ann, ada, paul, tess):
+    paul.memberships.all().delete()
+    machines.create(username="ci", name="CI", owner=ada, access=Access(leads=frozenset({"payments"})), by=ada)
+    give_payments_to_treasury()
+    review = submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
+    assert review.minimums == ALL_FIVE
