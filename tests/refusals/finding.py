@@ -49,13 +49,21 @@ def is_refusal(node: ast.AST, function_name: str) -> bool:
     if isinstance(node, ast.Raise):
         return node.exc is not None
     if isinstance(node, ast.Return | ast.Yield) and node.value and CHECK.search(function_name):
-        return ast.unparse(node.value) == "False" or has_objection(node)
+        return is_objection(node.value)
     return get_called_name(node).endswith(("add_error", "Problem"))
 
 
-def has_objection(node: ast.AST) -> bool:
-    """Whether it has a sentence, other than that of a check that passed."""
-    texts = [str(part.value) for part in ast.walk(node) if isinstance(part, ast.Constant)]
+def is_objection(answer: ast.expr) -> bool:
+    match answer:
+        case ast.Constant(False) | ast.JoinedStr():
+            return True
+        case ast.Constant(str(text)):
+            return " " in text
+        case ast.Name(name):
+            return name.isupper()
+        case ast.IfExp(_, first, second):
+            return is_objection(first) or is_objection(second)
+    texts = [str(part.value) for part in ast.walk(answer) if isinstance(part, ast.Constant)]
     return "passed" not in texts and any(text.endswith(".") for text in texts)
 
 

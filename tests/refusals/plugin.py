@@ -22,7 +22,8 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     if not config.option.refusals:
         return
-    refusals = [refusal for refusal in list_refusals(config.rootpath) if refusal.file.startswith(config.option.refusals)]
+    path = config.rootpath / config.option.refusals
+    refusals = [refusal for refusal in list_refusals(config.rootpath) if (config.rootpath / refusal.file).is_relative_to(path)]
     if not refusals:
         raise pytest.UsageError(f"{config.option.refusals} has no refusals. They are in {', '.join(FOLDERS)}.")
     config.pluginmanager.register(Recorder(config, refusals))

@@ -28,6 +28,12 @@ def may_sign(name):
     if not name:
         return False
     return True
+FROZEN = "is frozen"
+def find_obstacle(state):
+    if state == "frozen":
+        return FROZEN
+    if state == "locked":
+        return "is locked"
 """
 TESTS = """
 from unittest.mock import Mock
@@ -44,6 +50,7 @@ def test_delete():
     pytest.raises(NotAllowed, service.delete, "paul")
 def test_others():
     service.validate("", Mock()), service.check_signer("ann"), service.may_sign("")
+    service.find_obstacle("frozen"), service.find_obstacle("locked")
 """
 
 
@@ -57,7 +64,7 @@ def run(tmp_path):
     return lambda *arguments: run_inner_pytest(tmp_path, "-p", "tests.refusals.plugin", "-p", "xdist", *arguments)
 
 
-@pytest.mark.parametrize(("tests", "lines"), [("allowed", "4 6 8 11 16 20"), ("not delete", "8")])
+@pytest.mark.parametrize(("tests", "lines"), [("allowed", "4 6 8 11 16 20 25 27"), ("not delete", "8")])
 def test_unreached_refusals_are_listed_and_fail_the_run(run, tests, lines):
     outcome = run("--refusals", "-k", tests)
     assert re.findall(r"(?m)^registry/services/service.py:(\d+): ", outcome.stdout) == lines.split()
@@ -65,8 +72,8 @@ def test_unreached_refusals_are_listed_and_fail_the_run(run, tests, lines):
 
 
 def test_what_the_workers_reached_is_added_up(run):
-    outcome = run("--refusals", "-n2")
-    assert " 0 of 6 refusals were not reached " in outcome.stdout
+    outcome = run("--refusals=./registry/services/", "-n2")
+    assert " 0 of 8 refusals were not reached " in outcome.stdout
     assert outcome.returncode == 0
 
 

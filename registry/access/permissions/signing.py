@@ -197,15 +197,14 @@ class _Eligibility:
             return f"Only another lead or a team member can sign this for {authority.name}."
         if role in TEAM_ROLES:
             return self._check_team_member(role, self.person)
-        return (
-            ""
-            if has_permission(self.person, "approve_revision")
-            else f"Only another approver can approve for {authority.name}."
-        )
+        if has_permission(self.person, "approve_revision"):
+            return ""
+        return f"Only another approver can approve for {authority.name}."
 
     def _check_team_member(self, role: Role, person: Person) -> str:
-        is_member = any(getattr(membership.team, TEAM_ROLES[role]) for membership in self._list_memberships(person))
-        return "" if is_member else f"Only members of a {role.value} team can sign this."
+        if any(getattr(membership.team, TEAM_ROLES[role]) for membership in self._list_memberships(person)):
+            return ""
+        return f"Only members of a {role.value} team can sign this."
 
     def _list_memberships(self, person: Person) -> list[Membership]:
         return [membership for membership in self.memberships if membership.person_id == person.pk]

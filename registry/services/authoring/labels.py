@@ -45,7 +45,9 @@ def tag(integration_ids: Collection[int], words: Iterable[str], *, by: Person) -
 
     def check_tag_limit(integration: Integration) -> str:
         count = len(tags_by_id[integration.pk] | slugs)
-        return f"would have {count} tags; {MAX_TAGS} is the maximum" if count > MAX_TAGS else ""
+        if count > MAX_TAGS:
+            return f"would have {count} tags; {MAX_TAGS} is the maximum"
+        return ""
 
     outcome, to_change = _partition(
         integrations, by, check_tag_limit, lambda integration: slugs <= tags_by_id[integration.pk]
@@ -105,7 +107,9 @@ def set_owner(integration_ids: Collection[int], owner: Person | None, *, by: Per
 
 def find_refusal_reason(integration: Integration) -> str:
     """Return why the tags and the owner can't be changed, or "" if they can."""
-    return RETIRED if integration.state == Integration.State.RETIRED else ""
+    if integration.state == Integration.State.RETIRED:
+        return RETIRED
+    return ""
 
 
 def parse_tags(words: Iterable[str]) -> set[str]:

@@ -5,7 +5,7 @@ import pytest
 from registry.models import Membership, Review, SignOff
 from registry.services.authoring import attachments, revisions
 from registry.services.catalog import entries
-from registry.services.change_sets import previews, proposing, reading, signing
+from registry.services.change_sets import previews, proposing, reading, runs, signing
 from registry.services.review import grouping
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
@@ -48,3 +48,15 @@ def test_the_lead_of_both_sides_is_told_that_their_signature_is_the_last(draft, 
     sign(Review.objects.get(), "author", "platform", "approver")
     [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), cora)
     assert (waiting.capacity, waiting.is_last) == ("consumer and provider team lead", True)
+
+
+def test_the_worker_signs_for_an_external_person(preview, ann, paul, monkeypatch):
+    submit(preview, ann)
+    paul.is_external = True
+    paul.save()
+    monkeypatch.setattr(runs, "MAX_IN_REQUEST", 0)
+    [waiting] = signing.list_waiting(preview, reading.list_entries(preview), paul)
+    run = signing.sign(preview, [waiting.choice], by=paul, password="paul")
+    runs.continue_all()
+    assert run.steps.get().refusal == ""
+    assert Review.objects.open().get().sign_offs.filter(person=paul).exists()
