@@ -2,6 +2,7 @@
 
 import pytest
 
+from registry.access import permissions
 from registry.dead_letters import destinations, sources
 from registry.dead_letters.redrives import jobs, recovery, sending, waves
 from registry.dead_letters.redrives.selector import Selector
@@ -97,3 +98,12 @@ def test_a_requester_who_is_no_longer_on_call_confirms_no_destination(source, le
     with pytest.raises(NotAllowed, match="A second person has to confirm a destination"):
         jobs.approve(job, by=Person.objects.get(pk=paul.pk))
     assert RedriveJob.objects.get().state == "awaiting_approval"
+
+
+def test_neither_its_proposer_nor_an_external_person_confirms_a_destination(source, paul, cora):
+    destinations.add(source, topic="refunds", by=paul)
+    destination = source.destinations.get(topic="refunds")
+    assert [permissions.may_confirm_destination(lead, destination) for lead in (paul, cora)] == [False, True]
+    cora.groups.add(landscape.get_group("approvers"))
+    Person.objects.filter(pk=cora.pk).update(is_external=True)
+    assert not permissions.may_confirm_destination(Person.objects.get(pk=cora.pk), destination)

@@ -8,7 +8,6 @@ from registry.design.record import documents
 from registry.models import Comment, CommentVersion, PendingComment, Revision, Thread
 from registry.services.review import comment_versions, pending, proposals, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
 from tests.drafts import save_section
 
 CONTRACT = "contracts[payments-api]"
@@ -60,9 +59,9 @@ def test_a_comment_on_a_deleted_field_keeps_all_from_being_sent(draft, ann, cora
 
 @pytest.mark.parametrize("is_from_older_release", [False, True])
 def test_a_deleted_field_takes_no_suggestion(draft, thread, ann, paul, without_triggers, is_from_older_release):
+    save_contracts(draft, [], ann)
     if is_from_older_release:
         without_triggers("UPDATE registry_thread SET place = ''")
-    save_contracts(draft, [], ann)
     with pytest.raises(Invalid, match="is not a field of this record"):
         threads.reply(thread, text="", proposal=3, by=paul)
     with pytest.raises(Invalid, match="is not a field of this record"):
