@@ -61,6 +61,7 @@ def list_untraced(inputs, derivations):
     return untraced
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [template.name for template in TEMPLATES])
 def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, kind):
     client = start(ann, kind)
@@ -79,6 +80,7 @@ def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, k
     assert list_untraced(inputs, {}) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SAMPLES)
 def test_an_import_holds_only_what_its_file_states(catalog, ann, name):
     client, content = browse(ann), corpus.read_sample(name)

@@ -66,6 +66,7 @@ def test_failures_in_production_are_not_those_of_a_provider_in_staging(approve_i
     assert "Order Service uses Payment Service in Production Order Service uses bank in Local and Staging" in page
 
 
+@pytest.mark.slow
 def test_a_failing_contract_is_not_blamed_on_the_provider_of_another(approved, bank, ann, sign):
     def add_provider(document):
         document["parties"].append(document["parties"][1] | {"system": "bank"})

@@ -26,6 +26,7 @@ def client(catalog, ann):
     return start(ann)
 
 
+@pytest.mark.slow
 def test_events_bring_their_topics_and_follow_a_rename(client, ann):
     for index, name in enumerate(("paid", "failed")):
         run_command(client, "add", "events", name)
@@ -39,6 +40,7 @@ def test_events_bring_their_topics_and_follow_a_rename(client, ann):
     assert [event.topic for event in record.events] == ["settled", "orders.failed"]
 
 
+@pytest.mark.slow
 def test_a_topic_follows_its_only_publisher(client, ann):
     run_command(client, "add", "events", "charge")
     block = OpenBlock(ann, "events[charge]").save({"events.0.topic": "payment.charge"})
@@ -56,6 +58,7 @@ def test_another_party_is_picked_by_name_with_its_team(client, ann):
     assert "id-01f8706e" not in text(client.get(DESIGN))
 
 
+@pytest.mark.slow
 def test_an_architect_adds_a_system_but_no_team(client, ann):
     block = PlainForm(ann, "parties").save({"parties.2.system": "Ledger", "parties.2.team": "Books"})
     assert "ask an administrator to add it" in block.text
@@ -75,6 +78,7 @@ def test_an_operations_name_is_derived_once_and_its_settings_follow_it(client, a
     assert load_revision().record.contracts[0].policy.operations[0].operation == "create-return"
 
 
+@pytest.mark.slow
 def test_typed_delays_are_served_and_the_total_offers_to_follow(client, ann):
     insert_usual(client, f"{CONTRACT}.policy.retry")
     insert_usual(client, f"{CONTRACT}.policy.timeouts")
@@ -122,6 +126,7 @@ def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "unit", "expected"),
     [

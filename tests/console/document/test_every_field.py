@@ -68,6 +68,7 @@ def open_block_with(address, page, person):
     return OpenBlock(person, block["data-pointer"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", get_args(Protocol))
 def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
     cases = [case for case in list_cases() if case.address != "contracts.0.protocol"]

@@ -18,6 +18,7 @@ def paste_errors(person, cells, cell=""):
     return block, load_revision().document["contracts"][0]["errors"]
 
 
+@pytest.mark.slow
 def test_a_paste_changes_only_its_columns(ann, draft):
     old_row = draft.document["contracts"][0]["errors"][1]
     assert old_row["action"]
@@ -27,6 +28,7 @@ def test_a_paste_changes_only_its_columns(ann, draft):
     assert (errors[1].get("code"), errors[1]["action"]) == (None, old_row["action"])
 
 
+@pytest.mark.slow
 def test_words_that_fit_no_choice_are_added_to_the_notes_once(ann):
     paste_errors(ann, "Status\tNotes\n401\tOurs\n")
     for _ in range(2):
@@ -52,6 +54,7 @@ def test_one_column_changes_only_its_cells(ann):
     assert [(row["status"], row["code"]) for row in errors[:3]] == [("400", "A"), ("401", "UNAUTHORIZED"), ("429", "C")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cells",
     [
@@ -66,6 +69,7 @@ def test_rows_are_read_as_people_have_them(ann, cells):
     assert paste_errors(ann, cells)[1][5:] == [DECLINED]
 
 
+@pytest.mark.slow
 def test_a_header_finds_rows_by_name_and_unknown_columns_are_named(ann, draft):
     block, errors = paste_errors(ann, "Status\tAction\tOwner\n429\tRetry\tPaul")
     assert (len(errors), errors[2]) == (
@@ -91,6 +95,7 @@ def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
     assert load_revision().etag == draft.etag
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("header", ["", "Topic/Queue\tPartitions\tRetention\tConsumers\tProducer\n"])
 def test_the_templates_topics_become_rows(ann, header):
     cells = header + 'refunds\t12\t7 days\t"portal\nmail"\tPayment service'

@@ -41,6 +41,7 @@ def repair(client, label):
     assert run_command(client, "repair", finding.path, label)["state"] == "saved"
 
 
+@pytest.mark.slow
 def test_events_are_plain_until_cloudevents_is_chosen(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "first")
@@ -55,6 +56,7 @@ def test_events_are_plain_until_cloudevents_is_chosen(catalog, ann):
     assert (load_revision().record.events[0].envelope, list_errors()) == ("cloudevents", [])
 
 
+@pytest.mark.slow
 def test_the_methods_of_a_proto_are_the_operations(catalog, ann):
     client = start(ann, "grpc")
     write_proto(ann, SERVICE.replace("Exists", "Exi") + MESSAGE)
@@ -66,6 +68,7 @@ def test_the_methods_of_a_proto_are_the_operations(catalog, ann):
     assert list_operations() == [("get-blob", "/git.Blobs/GetBlob")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["GetBlob", "get-blob", "Blobs/GetBlob", "/git.Blobs/GetBlob"])
 def test_a_method_gets_settings_by_any_of_its_names(catalog, ann, typed):
     client = start(ann, "grpc")
@@ -77,6 +80,7 @@ def test_a_method_gets_settings_by_any_of_its_names(catalog, ann, typed):
     assert (pointer, list_errors()) == (f"{CONTRACT}.policy.operations[get-blob]", [])
 
 
+@pytest.mark.slow
 def test_a_service_without_its_messages_can_become_a_list_of_methods(catalog, ann):
     client = start(ann, "grpc")
     write_proto(ann, SERVICE)
@@ -84,6 +88,7 @@ def test_a_service_without_its_messages_can_become_a_list_of_methods(catalog, an
     assert (len(list_operations()), list_errors()) == (2, [])
 
 
+@pytest.mark.slow
 def test_one_deadline_for_all_attempts_is_a_repair(catalog, ann):
     client = start(ann, "grpc")
     insert_usual(client, f"{CONTRACT}.policy.retry")
@@ -102,6 +107,7 @@ def test_an_address_may_name_its_transport(catalog, ann):
     assert urls == ["https://git.example:9999", "http://git.test:9999"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "statuses"),
     [("429 and 500-503", (429, 500, 501, 502, 503)), ("500 – 504, 429 except 501 or 502", (500, 503, 504, 429))],
@@ -121,6 +127,7 @@ def test_a_pasted_refusal_to_retry_says_which_action_it_became(catalog, ann):
     )
 
 
+@pytest.mark.slow
 def test_the_rules_of_the_sdks_are_not_stated_for_another_companys_calls(catalog, ann):
     client = start(ann, "rest")
     insert_usual(client, f"contracts[{SLUG}-api].policy.retry")
@@ -129,6 +136,7 @@ def test_the_rules_of_the_sdks_are_not_stated_for_another_companys_calls(catalog
     assert "the SDKs" not in parse(client.get(DESIGN).content).find(id="document").text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["unlimited", "No limit", "until it succeeds", '"as often as it takes"'])
 def test_endless_retries_are_kept_as_words(catalog, ann, typed):
     start(ann, "rest")

@@ -40,6 +40,7 @@ def answer(client, header, choice):
     return client.post(question["action"], {"at": place, "text": [header, choice]})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "choice", "stored", "sentence"),
     [
@@ -88,6 +89,7 @@ def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, 
     assert "Is a write safe to repeat? Yes, with the header X-Once" in read_text(summary)
 
 
+@pytest.mark.slow
 def test_a_header_needs_its_name_and_a_question_is_answered_once(catalog, ann):
     client = start_with_retries(ann, "rest")
     assert "The header's name is missing" in read_text(parse(answer(client, " ", "header").content))
@@ -97,6 +99,7 @@ def test_a_header_needs_its_name_and_a_question_is_answered_once(catalog, ann):
     assert load_revision().record.contracts[0].idempotent is False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "words"), [("rest", '"Idempotency-Key"'), ("grpc", "grpc")])
 def test_the_searches_of_the_upgrade_steps_list_the_old_default(catalog, ann, kind, words):
     client = start_with_retries(ann, kind)

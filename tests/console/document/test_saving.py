@@ -127,6 +127,7 @@ def test_a_block_is_found_after_a_move_and_a_rename(ann, ben):
     assert mine.element["data-pointer"] == "contracts[cards].operations[create-payment]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("successor", ["", "GET /other"])
 def test_text_for_a_deleted_block_stays_and_goes_nowhere_else(ann, ben, successor):
     mine = PlainForm(ann, OPERATION)
@@ -164,6 +165,7 @@ def test_a_form_that_is_incomplete_or_of_another_record_changes_nothing(draft, a
     assert load_revision().etag == draft.etag
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "action", ["save", "add", "insert", "answer", "repair", "take", "undo", "redo", "edits", "restore"]
 )

@@ -77,6 +77,7 @@ def test_inserting_everything_leaves_only_blanks_to_fill(catalog, ann, kind):
     assert codes <= {"alert-route-incomplete", "topics-missing"}
 
 
+@pytest.mark.slow
 def test_what_is_shown_is_inserted_and_can_be_undone(client):
     empty = load_revision().document
     assert "Connect timeout 500 ms Read timeout 2 s Total timeout 10 s" in " ".join(
@@ -91,6 +92,7 @@ def test_what_is_shown_is_inserted_and_can_be_undone(client):
     assert load_revision().document == empty
 
 
+@pytest.mark.slow
 def test_inserted_values_never_change_by_themselves(client, ann):
     for pointer in (RETRY, BREAKER, ERRORS, "testing.scenarios", "monitoring.metrics"):
         insert_usual(client, pointer)
@@ -102,6 +104,7 @@ def test_inserted_values_never_change_by_themselves(client, ann):
         assert addresses.get(record, address) == addresses.get(inserted, address)
 
 
+@pytest.mark.slow
 def test_values_that_were_not_shown_are_refused(client):
     checksum = find_offer(client, ERRORS).button["value"]
     insert_usual(client, BREAKER)
@@ -110,6 +113,7 @@ def test_values_that_were_not_shown_are_refused(client):
     assert load_revision().record.contracts[0].errors == ()
 
 
+@pytest.mark.slow
 def test_an_edit_elsewhere_redraws_the_offer(client, ann):
     page = parse(client.get(DESIGN).content)
     remarks = {block["data-block"]: block["data-remarks"] for block in page.select("[data-remarks]")}
@@ -120,6 +124,7 @@ def test_an_edit_elsewhere_redraws_the_offer(client, ann):
     assert "Fail fast" in blocks[window.root.find_nearest(ERRORS).id]
 
 
+@pytest.mark.slow
 def test_typed_retries_keep_their_values_and_their_answers(client, ann):
     typed = {"max_retries": "2", "delays_ms": "1 s, 5 s", "jitter": "not known"}
     OpenBlock(ann, RETRY).save({f"contracts.0.policy.retry.{name}": text for name, text in typed.items()})
@@ -129,6 +134,7 @@ def test_typed_retries_keep_their_values_and_their_answers(client, ann):
     assert (retry.waits_ms(), retry.jitter, retry.retry_on_statuses) == ((1_000, 5_000), None, (429, 502, 503))
 
 
+@pytest.mark.slow
 def test_nothing_is_offered_after_no_retries_or_an_answer(client, ann):
     OpenBlock(ann, RETRY).save({"contracts.0.policy.retry.max_retries": "0"})
     run_command(client, "none", BREAKER)
@@ -147,6 +153,7 @@ def test_listed_errors_get_only_their_missing_actions():
     assert [row["action"].stored for row in errors] == actions
 
 
+@pytest.mark.slow
 def test_another_company_gets_none_of_our_error_codes(client):
     assert "VALIDATION_ERROR" in read_text(find_offer(client, ERRORS))
     System.objects.filter(slug="payment-service").update(is_external=True)
@@ -154,6 +161,7 @@ def test_another_company_gets_none_of_our_error_codes(client):
     assert {row.code for row in load_revision().record.contracts[0].errors} == {None}
 
 
+@pytest.mark.slow
 def test_a_topics_name_is_typed_once(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "stock.reserved")
@@ -164,6 +172,7 @@ def test_a_topics_name_is_typed_once(catalog, ann):
     assert {finding.severity for finding in revisions.list_findings(load_revision())} == {"hint"}
 
 
+@pytest.mark.slow
 def test_a_draft_with_the_defaults_of_an_earlier_release_still_lists_them(catalog, ann):
     client, url = start(ann, "rest"), f"/integrations/{SLUG}/submit/"
     assert "Keep the remaining defaults" not in text(client.get(url))
@@ -183,6 +192,7 @@ def test_a_draft_with_the_defaults_of_an_earlier_release_still_lists_them(catalo
     assert (load_revision().state, load_revision().defaults) == ("in_review", [])
 
 
+@pytest.mark.slow
 def test_an_event_is_offered_the_webhook_of_the_one_above(catalog, ann):
     client = start(ann, "webhooks")
     run_command(client, "add", "events", "card.PAID\ncard.LOST")

@@ -68,6 +68,7 @@ def load_counted():
     return counted
 
 
+@pytest.mark.slow
 def test_a_measured_timeout_is_taken_with_one_click_and_its_review_has_the_effect(author, report, paul):
     report({100: 600, 250: 396, 1_000: 4})
     assert "Proposed: 500 ms" in read_part(author.get(f"{ADDRESS}/"), "#comparison")
@@ -89,6 +90,7 @@ def test_the_overview_names_the_busiest_minute(author, report):
     assert "The busiest minute had about 600 calls." in page
 
 
+@pytest.mark.slow
 def test_a_proposal_replaces_no_value(author, report):
     report({250: 100})
     fields = take(author, "Take 500 ms as total timeout")
@@ -97,6 +99,7 @@ def test_a_proposal_replaces_no_value(author, report):
     assert load_revision().record.contracts[0].policy.timeouts.total_ms == 500
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("calls", "failures"), [(99, 0), (5_000, 4_901)])
 def test_too_few_successful_calls_propose_no_timeout(author, report, calls, failures):
     report({5: calls}, failures=failures)
@@ -110,6 +113,7 @@ def test_quick_failures_do_not_shorten_the_proposal(author, report):
     assert "Take 2 s as total timeout" in read_part(author.get(DESIGN), "[data-measured]")
 
 
+@pytest.mark.slow
 def test_change_shows_the_effect_in_the_nearest_environment_with_calls(author, report):
     def preview():
         typed = {"preview": "1", "timeouts.total_ms": "800"}
@@ -122,6 +126,7 @@ def test_change_shows_the_effect_in_the_nearest_environment_with_calls(author, r
     assert "in Production, 0.4 to 1.1 % of 1,000 calls took longer than 800 ms." in preview()
 
 
+@pytest.mark.slow
 def test_a_change_that_cuts_no_calls_has_no_sentence(author, report):
     report({100: 10})
     Window(author).type("contracts.0.policy.circuit_breaker.open_seconds", "30")
@@ -141,6 +146,7 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
     assert "a blank setting changes nothing" in board
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", ["live/", "live/connect/"])
 def test_a_mistyped_contract_is_named(author, report, page):
     report({100: 3}, contract="typo")
@@ -161,6 +167,7 @@ def test_a_grpc_contract_gets_only_lines_for_grpc(catalog, ann, sign):
     assert "<artifactId>integration-registry-spring-boot-starter" in read_part(page, "#spring-dependency")
 
 
+@pytest.mark.slow
 def test_history_has_one_row_a_day_for_a_week(report):
     noon = timezone.now().replace(hour=12, minute=0, second=0) - timedelta(days=1)
     for number, (minutes, calls) in enumerate([(-9 * 1_440, 900), (0, 30), (0, 40), (1, 50), (2, 10)]):
