@@ -23,7 +23,9 @@ def pytest_configure(config):
     if not config.option.refusals:
         return
     path = config.rootpath / config.option.refusals
-    refusals = [refusal for refusal in list_refusals(config.rootpath) if (config.rootpath / refusal.file).is_relative_to(path)]
+    refusals = [
+        refusal for refusal in list_refusals(config.rootpath) if (config.rootpath / refusal.file).is_relative_to(path)
+    ]
     if not refusals:
         raise pytest.UsageError(f"{config.option.refusals} has no refusals. They are in {', '.join(FOLDERS)}.")
     config.pluginmanager.register(Recorder(config, refusals))

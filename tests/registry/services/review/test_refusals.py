@@ -15,7 +15,6 @@ from registry.services.live.forecasts import forecast_approval
 from registry.services.review import applying, approvals, invitations, quick_changes, reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
-from tests.drafts import save_section
 from tests.registry.services.review.test_required_signers import sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
