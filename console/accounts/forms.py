@@ -1,6 +1,6 @@
 """Forms for tokens and for delegating signatures."""
 
-from datetime import UTC, datetime, time, timedelta
+from datetime import UTC, date, datetime, time, timedelta
 from typing import Any
 
 from django import forms
@@ -71,9 +71,10 @@ class AwayForm(forms.Form):
         """
         cleaned = self.cleaned_data
         starts_at = datetime.combine(cleaned["starts_on"], time(), UTC)
+        last_day = min(cleaned["ends_on"], date.max - timedelta(days=1))
         return {
             "to": cleaned["delegate"],
             "starts_at": max(starts_at, timezone.now()),
-            "ends_at": datetime.combine(cleaned["ends_on"], time(), UTC) + timedelta(days=1),
+            "ends_at": datetime.combine(last_day, time(), UTC) + timedelta(days=1),
             "reason": cleaned["reason"],
         }

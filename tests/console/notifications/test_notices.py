@@ -103,6 +103,7 @@ def test_delegation_is_created_and_ended(by_cora: Client, cora: Person, mia: Per
 @pytest.mark.parametrize(
     ("overrides", "message"),
     [
+        ({"away-ends_on": "9999-12-31"}, "more than three months away"),
         ({"away-ends_on": "2020-01-01"}, "Is not after the start"),
         ({"away-ends_on": "2999-01-01"}, "Is more than three months away"),
         ({"away-ends_on": "soon"}, "Enter a valid date"),
