@@ -192,7 +192,7 @@ def _convert_scalar(value: Any, schema: dict[str, Any]) -> Any:
         return number
     if schema["type"] in ("bytes", "fixed"):
         return base64.b64decode(value, validate=True)
-    if schema["type"] in ("float", "double") and value in NON_FINITE.values():
+    if schema["type"] in FLOAT_CODES and value in NON_FINITE.values():
         return float(value)
     if schema["type"] in FLOAT_CODES and math.isinf(array(FLOAT_CODES[schema["type"]], [value])[0]):
         raise OverflowError("The number would be written as infinity.")

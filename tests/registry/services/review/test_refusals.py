@@ -1,30 +1,22 @@
 """What signing and submitting refuse, most of it because something changed after the page was opened."""
 
-from datetime import timedelta
-
 import pytest
 import yaml
-from django.utils import timezone
 
 from registry.access import permissions
 from registry.design.record import documents
 from registry.models import ApprovalRule, Membership, Role, SignOff
-from registry.services.accounts import delegations
 from registry.services.authoring.plans import PlanRequest
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import applying, approvals, invitations, quick_changes, reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
+from tests.registry.services.review.test_approvals import delegate
 from tests.registry.services.review.test_required_signers import sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 FILE = "orders-to-payments.yaml"
 TOTAL_TIMEOUT = "contracts[payments-api].policy.timeouts.total_ms"
-
-
-def delegate(holder, to):
-    now = timezone.now()
-    delegations.delegate(to=to, starts_at=now, ends_at=now + timedelta(days=7), reason="Holiday", by=holder)
 
 
 def find_reason(review, role, person):
