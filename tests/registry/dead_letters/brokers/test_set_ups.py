@@ -117,7 +117,11 @@ class Scenario:
         self.wait_for_failures(9)
 
         self.set_mode("repaired")
+        # The result is reported once. A consumer that is slower than this time would make it "unknown".
+        DeadLetterSource.objects.update(returns_within_seconds=600)
         self.retry()
+        self.work_until_shown("3 of 3 taken, may still come back")
+        DeadLetterSource.objects.update(returns_within_seconds=3)
         self.work_until_shown("3 of 3 taken, not come back")
         assert "billed L-" in self.log.read_text()[self.log_start :]
         on_call.work()
