@@ -46,6 +46,7 @@ CAN = [
     "deadlines",
     "warnings",
     "modes",
+    "base_url",
     "operations",
     "retry-budget",
     "consecutive-failures",
@@ -106,7 +107,7 @@ class Harness:
         options: dict[str, Any] = {"proxy": command.get("provider_proxy"), **tls}
         if "redirects" in command:
             options["follow_redirects"] = command["redirects"] == "follow"
-        self.client = make("payments-api", credentials=credentials, **options)
+        self.client = make("payments-api", base_url=command.get("base_url"), credentials=credentials, **options)
         return {}
 
     def run(self, coroutine: Any) -> Any:

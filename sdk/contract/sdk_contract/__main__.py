@@ -90,14 +90,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m sdk_contract", description=__doc__)
     parser.add_argument(
         "--only",
-        help="settings, connections, rollouts, reports, calls, breakers, shares, events, or part of a case's name",
+        help=f"{', '.join(sorted({case.about for case in CASES}))}, or part of a case's name",
     )
     parser.add_argument("--option", action="append", default=[], help="name=value, handed to the harness at each start")
     parser.add_argument("--jobs", type=int, default=4, help="how many cases at once")
     parser.add_argument("command", nargs="+", help="how the harness is started")
     args = parser.parse_args()
     options = dict(option.split("=", 1) for option in args.option)
-    cases = [case for case in CASES if not args.only or args.only == case.about or args.only in case.name]
+    group = [case for case in CASES if case.about == args.only]
+    cases = group or [case for case in CASES if not args.only or args.only in case.name]
     started = time.monotonic()
     results = []
     for result in run(args.command, cases, options, jobs=args.jobs):

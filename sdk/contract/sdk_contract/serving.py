@@ -5,6 +5,7 @@ import socket
 import ssl
 import struct
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -20,7 +21,7 @@ class Handler(BaseHTTPRequestHandler):
         with contextlib.suppress(ConnectionError, TimeoutError):
             self.owner.answer(self)
 
-    do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = answer
+    do_GET = do_HEAD = do_OPTIONS = do_POST = do_PUT = do_PATCH = do_DELETE = answer
 
     def do_CONNECT(self) -> None:
         """Act as a proxy whose tunnels all lead to this server."""
@@ -63,6 +64,9 @@ class Handler(BaseHTTPRequestHandler):
         self.close_connection = True
         self.connection.close()
 
+    def date_time_string(self, timestamp: float | None = None) -> str:
+        return super().date_time_string(time.time() + self.owner.clock_ahead_s)
+
     def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - the base class's name
         """Log nothing."""
 
@@ -99,6 +103,8 @@ class Serving:
 
     def __init__(self, port: int = 0) -> None:
         self.port = port
+        self.clock_ahead_s = 0.0
+        """How far the header Date is ahead of this machine's clock."""
         self._server: _Server | None = None
 
     @property

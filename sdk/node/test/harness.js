@@ -26,6 +26,7 @@ const CAN = [
   "deadlines",
   "warnings",
   "modes",
+  "base_url",
   "operations",
   "retry-budget",
   "consecutive-failures",
@@ -82,6 +83,7 @@ class Slot {
     this.integration.onChange((previous, current) => this.changes.push([previous?.release, current.release]));
     this.redirect = REDIRECT_MODES[command.redirects];
     this.fetch = this.integration.http("payments-api", {
+      baseUrl: command.base_url,
       fetch: FACES[command.face],
       credentials: command.credentials && (() => command.credentials.shift()),
       dispatcher: buildDispatcher(command.provider_proxy, command.tls),

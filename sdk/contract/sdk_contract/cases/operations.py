@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from ..bench import Bench, case
+from ..bench import PATIENCE_S, Bench, case, case_per_variant
 from ..provider import Reply
 from ..registry import CONTRACT
 
@@ -120,3 +120,58 @@ def operations_share_the_breaker_of_their_contract(bench: Bench) -> None:
     )
     _count_attempts(bench, "GET", "/export")
     assert bench.call(path="/payments").get("error") == "circuit_open"
+
+
+BASES = {
+    # The signed endpoint, the client's base URL, and what the caller puts before an operation's path.
+    "a shorter base URL": ("HOST/v1", "HOST", "/v1"),
+    "a longer base URL": ("HOST/v1", "HOST/v1/shop", "HOST/v1"),
+    "no endpoint": (None, None, "HOST/v1"),
+    "a gateway before the endpoint's path": ("HOST/v1", "HOST/gateway", "/v1"),
+    "a gateway instead of the endpoint": ("http://127.0.0.1:9", "HOST", "/gateway/payments"),
+}
+
+
+@case_per_variant("calls", BASES, "operations", "base_url")
+def an_operation_is_found_under_any_base_url(bench: Bench, variant: str) -> None:
+    endpoint, base_url, prefix = (url and url.replace("HOST", bench.provider.url) for url in BASES[variant])
+    operations = [
+        _build_operation("PUT", "/shop/refunds", idempotent=False),
+        _build_operation("PUT", "/shop/jobs/{id}", retry=CONTRACT["retry"] | {"max_retries": 1}),
+        _build_operation("GET", "/shop/quick", retry={"max_retries": 0}, timeouts={"total_ms": 200}),
+        _build_operation("POST", "/shop/search", idempotent=True),
+        _build_operation("GET", "/shop/often", retry=CONTRACT["retry"] | {"max_retries": 5}),
+        _build_operation("GET", "/shop/locked", retry=CONTRACT["retry"] | {"retry_on_statuses": [423]}),
+    ]
+    bench.publish(1, endpoint=endpoint, idempotency_header=None, operations=operations)
+    bench.start(wait_s=PATIENCE_S, **({"base_url": base_url} if base_url else {}))
+    expected = {
+        ("PUT", "/shop/refunds"): 1,
+        ("PUT", "/shop/jobs/7"): 2,
+        ("PUT", "/workshop/refunds"): 3,
+        # Only a match below the client's own base URL can add repeats.
+        ("POST", "/shop/search"): 1,
+        ("GET", "/shop/often"): 3,
+    }
+    attempts = {(method, path): _count_attempts(bench, method, f"{prefix}{path}") for method, path in expected}
+    assert attempts == expected, attempts
+    bench.provider.will(423, Reply(after_s=1.2))
+    assert bench.call(path=f"{prefix}/shop/locked").get("status") == 423
+    assert bench.call(path=f"{prefix}/shop/quick").get("error") == "timeout"
+
+
+@case("calls", "operations", "base_url")
+def of_operations_under_two_base_urls_the_one_that_repeats_least_wins(bench: Bench) -> None:
+    operations = [
+        _build_operation("POST", "/{version}/refunds", idempotent=True),
+        _build_operation("POST", "/refunds", idempotent=False),
+    ]
+    bench.publish(1, endpoint=f"{bench.provider.url}/v1", operations=operations)
+    bench.start(wait_s=PATIENCE_S, base_url=bench.provider.url)
+    assert _count_attempts(bench, "POST", "/v1/refunds") == 1
+
+
+@case("calls", "operations")
+def below_the_endpoint_the_end_of_a_path_is_no_operation(bench: Bench) -> None:
+    bench.obey(endpoint=f"{bench.provider.url}/v1", operations=[_build_operation("PUT", "/refunds", idempotent=False)])
+    assert _count_attempts(bench, "PUT", "/orders/7/refunds") == 3
