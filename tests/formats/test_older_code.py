@@ -11,6 +11,7 @@ LAST_MIGRATIONS = {
     "0.4.0": "0090_open_enums",
     "0.5.0": "0104_states_as_columns",
     "0.6.0": "0116_redrive_results",
+    "0.7.0": "0125_causes_of_findings",
 }
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'

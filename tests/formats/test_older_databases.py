@@ -9,6 +9,7 @@ no attachment and no custom field, but also a discarded draft, a renamed integra
 organisation with the rule for wording. Format 5 is that database after its upgrade, with a withdrawn signature, a
 comment in Markdown, and a keyword that is marked as documentation. Format 6 is that database after its upgrade, with
 two tokens, a withheld text and a merged team. Its open review belongs to a change set, and its draft has an answer.
+Format 7 is that database after its upgrade, with a day of calls, a token without a pin, and one pinned to 0.7.0.
 """
 
 import lzma
@@ -160,6 +161,7 @@ def manage(database_url, *arguments, checkout=PROJECT):
         (FORMATS[3], "40 events in 2 chains", "strict: True, token days: 45, 13 signatures, 8 releases"),
         (FORMATS[4], "45 events in 2 chains", "strict: True, token days: 45, 14 signatures, 8 releases"),
         (FORMATS[5], "60 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+        (FORMATS[6], "63 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
     ],
     ids=FORMAT_NAMES,
     indirect=["restored"],
@@ -174,7 +176,7 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    [(FORMATS[1], "2.0"), (FORMATS[2], "1.2"), (FORMATS[3], "1.2"), (FORMATS[4], "1.2"), (FORMATS[5], "1.4")],
+    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4"], strict=True)),
     ids=FORMAT_NAMES[1:],
     indirect=["restored"],
 )
@@ -206,12 +208,19 @@ def test_only_a_database_straight_from_0_4_or_earlier_gets_its_behaviour(restore
 @pytest.mark.parametrize(
     ("restored", "release"),
     [*((dump, "0.5.0") for dump in FORMATS[:5]), (FORMATS[5], "0.6.0")],
-    ids=FORMAT_NAMES,
+    ids=FORMAT_NAMES[:6],
     indirect=["restored"],
 )
 def test_tokens_are_pinned_to_the_release_that_the_database_ran(restored, release):
     with psycopg.connect(restored) as database:
         assert database.execute("SELECT DISTINCT pinned_release FROM registry_token").fetchall() == [(release,)]
+
+
+@pytest.mark.parametrize("restored", FORMATS[6:], ids=FORMAT_NAMES[6:], indirect=True)
+def test_a_database_that_has_pins_keeps_them(restored):
+    with psycopg.connect(restored) as database:
+        pins = database.execute("SELECT pinned_release FROM registry_token ORDER BY id").fetchall()
+    assert pins == [("0.6.0",), ("0.6.0",), ("",), ("0.7.0",), ("",)]
 
 
 def dump_schema(database_url):
@@ -230,4 +239,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz", "3.sql.xz", "4.sql.xz", "5.sql.xz", "6.sql.xz"]
+    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 8)]

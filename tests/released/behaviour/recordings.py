@@ -10,6 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from server.launching.programs import ensure_programs
 from server.places import PROJECT
 
 FOLDER = Path(__file__).parent
@@ -26,6 +27,8 @@ def load_recording(release: str) -> dict[str, Any]:
 
 def record(release: str, commit: str) -> None:
     """Run today's scripts with the code of the commit."""
+    # Installed through the link below, the servers would look for their files in the temporary folder.
+    ensure_programs()
     archive = subprocess.run(["git", "archive", commit], cwd=PROJECT, stdout=subprocess.PIPE, check=True)
     with TemporaryDirectory() as folder:
         checkout = Path(folder)

@@ -26,6 +26,7 @@
   wrong_until: 0.6.0
   differences:
     - 'sheet From,To,Channel * > integrations > *: gone'
+    - 'sheet From,To,Via * > integrations > *: gone'
     - 'sheet ID,Source,Target,Via * > integrations > *'
     - 'sheet Source,Target,Method,Status * > kiosk-to-prices > document > *: gone'
     - 'sheet Source,Target,Via,Status * > document > *: gone'

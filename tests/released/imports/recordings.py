@@ -20,6 +20,7 @@ COMMITS = {
     "0.4.0": "ced437a",
     "0.5.0": "c67b8fe",
     "0.6.0": "50d9158",
+    "0.7.0": "db38265",
 }
 RECORDING = FOLDER / "recording.json.xz"
 

@@ -25,3 +25,6 @@
   Büro,Заказы,JDBC,
   Kasse,Büro,,Batch
   Kasse,Lager Köln,,
+- |
+  From,To,Via
+  Kiosk,Ledger,Kafka
