@@ -68,6 +68,8 @@ class Release(models.Model):
     reason = models.CharField(max_length=500, blank=True)
     override = models.ForeignKey(Override, on_delete=models.PROTECT, null=True, related_name="releases")
     """The override whose values the body contains."""
+    override_patch = models.JSONField(null=True)
+    """What remains of the override's patch, if a part of it didn't fit this version or an earlier one."""
 
     objects = ReleaseQuerySet.as_manager()
 
@@ -95,6 +97,11 @@ class Release(models.Model):
     def etag(self) -> str:
         """The strong ETag of the body."""
         return f'"{self.number}-{self.sha256}"'
+
+    @property
+    def patch(self) -> dict[str, Any] | None:
+        """The values of the override that the body contains."""
+        return (self.override_patch or self.override.patch) if self.override else None
 
     @cached_property
     def settings(self) -> dict[str, Any]:

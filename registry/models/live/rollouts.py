@@ -2,6 +2,7 @@
 
 from typing import Self
 
+from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Q
 
@@ -54,6 +55,8 @@ class Rollout(models.Model):
     old_errors = models.PositiveBigIntegerField(default=0)
     source = models.CharField(max_length=200, blank=True, db_default="")
     """The telemetry that the calls are read from. Empty for the reports of SDKs."""
+    confirmed_contracts = ArrayField(models.TextField(), default=list, db_default=[])
+    """The contracts in use that the version may drop, because a person confirmed it."""
     state = models.CharField(max_length=11, choices=State, default=State.RUNNING)
     ended_at = models.DateTimeField(null=True)
     ended_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")

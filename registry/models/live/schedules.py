@@ -3,6 +3,7 @@
 from datetime import datetime
 from typing import Self
 
+from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Q
 
@@ -40,6 +41,8 @@ class ScheduledRelease(models.Model):
     reason = models.CharField(max_length=500, blank=True)
     scheduled_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     scheduled_at = models.DateTimeField()
+    confirmed_contracts = ArrayField(models.TextField(), default=list, db_default=[])
+    """The contracts in use that the version may drop, because a person confirmed it."""
     state = models.CharField(max_length=10, choices=State, default=State.WAITING)
     ended_at = models.DateTimeField(null=True)
     ended_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
