@@ -13,14 +13,15 @@ from server.supervise import PROCESSES
 
 FILE_OPTIONS = ("--certificate", "--certificate-key", "--settings-from")
 """Their files have to exist when the command is parsed."""
+EXISTING_FILE = "/etc/hosts"
+"""Not a file of the checkout, whose path may have a space, which these options refuse."""
 
 
 def check_server(arguments):
     _, (name, *rest) = cli._build_parser().parse_known_args(arguments)
     if name == "init":
         rest = [
-            str(PROJECT / "LICENSE") if before in FILE_OPTIONS else word
-            for before, word in zip(["", *rest], rest, strict=False)
+            EXISTING_FILE if before in FILE_OPTIONS else word for before, word in zip(["", *rest], rest, strict=False)
         ]
         init_command._build_parser().parse_args(rest)
     elif name in PROCESSES:
