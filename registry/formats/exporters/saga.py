@@ -1,8 +1,10 @@
-"""Draws a saga as a sequence diagram: its steps in order. Which of them can fail, and what follows, isn't stated."""
+"""Draws a saga as a sequence diagram: its steps, and their stated compensations. No record says which step fails."""
 
 import itertools
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import Literal
 
 from registry.design.record import DesignRecord
 from registry.design.record.saga import Saga, SagaStep
@@ -18,16 +20,25 @@ MAX_WIDTH = 320.0
 LOOP = 34.0
 MAX_NAME_WIDTH = 200.0
 LOOP_ROOM = 200.0
+NOTE_HEIGHT = 28.0
+COMPENSATIONS_NOTE = "Compensating transactions (reverse order)"
+_NO_COMPENSATION = re.compile(
+    r"\W*(?:$|(?:none|nothing|never|not|no|no-?op|n/?a|n\.a|tb[cd]|todo|unknown|cannot|can['’]t|irreversible)"
+    r"(?![\w/-]|\.\w))",
+    re.IGNORECASE,
+)
+"""How a text begins that names no action, such as “none needed” or “n/a”."""
 
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """An arrow between two participants."""
+    """An arrow between two participants, or a note beside the orchestrator."""
 
     sender: str
     receiver: str
     text: str
     detail: str = ""
+    kind: Literal["step", "undo", "note"] = "step"
 
     @property
     def height(self) -> float:
@@ -60,9 +71,20 @@ def _get_service(step: SagaStep, saga: Saga) -> str:
     return step.service or _get_orchestrator(saga)
 
 
+def _list_compensated_steps(saga: Saga) -> list[SagaStep]:
+    return [step for step in reversed(saga.steps) if not _NO_COMPENSATION.match(step.compensation or "")]
+
+
 def _iter_messages(saga: Saga) -> Iterator[Message]:
+    orchestrator = _get_orchestrator(saga)
     for step in saga.steps:
-        yield Message(_get_orchestrator(saga), _get_service(step, saga), step.name or "step", step.action or "")
+        yield Message(orchestrator, _get_service(step, saga), step.name or "step", step.action or "")
+    compensated_steps = _list_compensated_steps(saga)
+    if compensated_steps:
+        yield Message(orchestrator, orchestrator, COMPENSATIONS_NOTE, kind="note")
+    for step in compensated_steps:
+        label = f"Undo: {step.name or 'step'}"
+        yield Message(orchestrator, _get_service(step, saga), label, step.compensation or "", kind="undo")
 
 
 def _render_svg(saga: Saga) -> str:
@@ -79,8 +101,12 @@ def _render_svg(saga: Saga) -> str:
         svg for name, text in zip(names, heads, strict=True) for svg in _render_lifeline(places[name], text, height)
     ]
     y = top
-    for count, message in enumerate(messages, 1):
-        parts += _render_message(message, count, y, places, right)
+    numbers = itertools.count(1)
+    for message in messages:
+        if message.kind == "note":
+            parts += _render_note(message.text, y, width)
+        else:
+            parts += _render_message(message, next(numbers), y, places, right)
         y += message.height
     return render_svg("saga", (width, height + MARGIN), f"Saga led by {names[0]}", _describe_saga(saga), "".join(parts))
 
@@ -123,7 +149,7 @@ def _render_message(message: Message, count: int, y: float, places: dict[str, fl
     if message.sender == message.receiver:
         yield from _render_loop(message, count, line_y, start, right)
     else:
-        yield Edge(((start, line_y), (end, line_y)), "is-step").svg()
+        yield Edge(((start, line_y), (end, line_y)), f"is-{message.kind}").svg()
         yield from _render_labels(message, count, line_y, start, end)
 
 
@@ -132,7 +158,7 @@ def _render_loop(message: Message, count: int, y: float, x: float, right: float)
     far = x + LOOP
     top = y - 20
     bottom = y - 2
-    yield Edge(((x, top), (far, top), (far, bottom), (x, bottom)), "is-step").svg()
+    yield Edge(((x, top), (far, top), (far, bottom), (x, bottom)), f"is-{message.kind}").svg()
     room = max(right - far - 16, LOOP_ROOM - 8)
     label = Text(f"{count}. {message.text}", "topo-label", 12, bold=True)
     yield label.render_at(far + 8, y - (14 if message.detail else 7), room, "start")
@@ -149,10 +175,20 @@ def _render_labels(message: Message, count: int, y: float, start: float, end: fl
         yield Text(message.detail, "topo-label is-quiet", 11).render_at(x, y - 6, room, "start")
 
 
+def _render_note(text: str, y: float, picture_width: float) -> Iterator[str]:
+    width = picture_width - 2 * MARGIN
+    top = y + 6
+    yield render_rect("saga-note", MARGIN, top, width, NOTE_HEIGHT, radius=6)
+    yield Text(text, "topo-label", 12, bold=True).render_at(picture_width / 2, top + NOTE_HEIGHT / 2 + 4, width)
+
+
 def _describe_saga(saga: Saga) -> str:
     labels = (f"{step.name or 'step'} by {_get_service(step, saga)}" for step in saga.steps)
     steps = "; ".join(f"{index}. {label}" for index, label in enumerate(labels, 1))
-    return f"Steps: {steps}."
+    compensations = [f"{step.name or 'step'} by {step.compensation}" for step in _list_compensated_steps(saga)]
+    if not compensations:
+        return f"Steps: {steps}."
+    return f"Steps: {steps}. Undone in reverse: {'; '.join(compensations)}."
 
 
 def _write_mermaid(saga: Saga) -> Iterator[str]:
@@ -164,5 +200,8 @@ def _write_mermaid(saga: Saga) -> Iterator[str]:
         yield f"    participant {participant_id} as {chart.escape_text(name)}"
     yield ""
     for message in _iter_messages(saga):
+        if message.kind == "note":
+            yield f"    Note over {ids[message.sender]}: {message.text}"
+            continue
         label = ": ".join(chart.escape_text(text) for text in (message.text, message.detail) if text)
         yield f"    {ids[message.sender]}->>{ids[message.receiver]}: {label}"
