@@ -49,10 +49,15 @@ def find_repeated(
     served: DesignRecord, withdrawn: DesignRecord, new: DesignRecord, environment: str
 ) -> list[SettingChange]:
     """Return the changes from `served` to `withdrawn` that `new` makes too."""
-    served_settings = compile_settings(served, environment)
-    withdrawn_changes = compare_settings(served_settings, compile_settings(withdrawn, environment))
-    new_values = _index_by_path(compile_settings(_copy_contract_names(withdrawn, new), environment))
-    return [change for change in withdrawn_changes if new_values.get(change.path) == change.after]
+    aligned = _copy_contract_names(served, withdrawn)
+    new_names = {contract.name for contract in new.contracts}
+    renamings = []
+    for old, renamed in zip(aligned.contracts, withdrawn.contracts, strict=True):
+        if old.name and old.name != renamed.name and old.name not in new_names:
+            renamings.append(SettingChange((old.name, "name"), old.name, renamed.name))
+    changes = compare_settings(compile_settings(served, environment), compile_settings(aligned, environment))
+    new_values = _index_by_path(compile_settings(_copy_contract_names(aligned, new), environment))
+    return renamings + [change for change in changes if new_values.get(change.path) == change.after]
 
 
 def _copy_contract_names(old: DesignRecord, new: DesignRecord) -> DesignRecord:

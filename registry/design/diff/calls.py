@@ -6,7 +6,7 @@ from operator import attrgetter
 
 from ..record.contracts import Contract
 from ..record.durations import format_ms, format_seconds
-from ..record.operation_policies import list_ordinary_operations, narrow_to_operation
+from ..record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies, narrow_to_operation
 from ..record.policy import OperationPolicy, Policy, Retry
 from .consequence import (
     Consequence,
@@ -176,14 +176,35 @@ def assess_policy(old: Side, new: Side, name: str, path: str) -> Iterator[Conseq
         for consequence in _assess_behavior(old_side, new_side, f"{path}.policy"):
             if environment == "" or consequence not in everywhere:
                 yield replace(consequence, about=_format_subject(name, environment))
-    operations = (overrides.operation for side in (old, new) for overrides in side.policy.operations)
-    for operation in dict.fromkeys(filter(None, operations)):
-        yield from _assess_operation(old, new, operation, f"{name}, {operation}", f"{path}.policy.operations")
+    for names in _pair_operations(old, new):
+        yield from _assess_operation(old, new, names, f"{name}, {names[1]}", f"{path}.policy.operations")
 
 
-def _assess_operation(old: Side, new: Side, operation: str, about: str, path: str) -> Iterator[Consequence]:
+def _pair_operations(old: Side, new: Side) -> list[tuple[str, str]]:
+    """Return the old and the new name of each operation with a policy. Clients find one by its method and path."""
+    if not old.policy.operations and not new.policy.operations:
+        return []
+    old_names, new_names = _index_names(old.contract), _index_names(new.contract)
+    renamed = {name: new_names[route] for route, name in old_names.items() if route in new_names}
+    former = {new_name: old_name for old_name, new_name in renamed.items()}
+    pairs = [(name, renamed.get(name, name)) for own in old.policy.operations if (name := own.operation)]
+    pairs += [(former.get(name, name), name) for own in new.policy.operations if (name := own.operation)]
+    return list(dict.fromkeys(pairs))
+
+
+def _index_names(contract: Contract) -> dict[tuple[str | None, str], str]:
+    with_policy = [operation for operation, _ in list_own_policies(contract)]
+    names: dict[tuple[str | None, str], str] = {}
+    for operation in (*with_policy, *list_ordinary_operations(contract)):
+        if operation.name and operation.path:
+            names.setdefault((operation.method, format_pattern(operation)), operation.name)
+    return names
+
+
+def _assess_operation(old: Side, new: Side, names: tuple[str, str], about: str, path: str) -> Iterator[Consequence]:
     """Yield the effects on one operation that differ from those on its contract."""
-    before, after = old.for_operation(operation), new.for_operation(operation)
+    old_name, new_name = names
+    before, after = old.for_operation(old_name), new.for_operation(new_name)
     for measure in MEASURES:
         values = (measure.compute(before), measure.compute(after))
         if values != (measure.compute(old), measure.compute(new)):
@@ -194,7 +215,7 @@ def _assess_operation(old: Side, new: Side, operation: str, about: str, path: st
     for consequence in _assess_behavior(before, after, path):
         if consequence not in common:
             yield replace(consequence, about=about, path=path)
-    flags = (old.get_operation_policy(operation).idempotent, new.get_operation_policy(operation).idempotent)
+    flags = (old.get_operation_policy(old_name).idempotent, new.get_operation_policy(new_name).idempotent)
     yield from compare_choice(about, "may be repeated without a key", *flags, path=path)
 
 
