@@ -38,15 +38,23 @@ class OverriddenRecord:
 
 def apply_override(record: DesignRecord, environment: str, patch: Patch) -> OverriddenRecord:
     """Apply `patch` to the record. Raises InvalidRecord with one problem for each invalid value."""
+    overlay = apply_checked_patch(record, environment, patch)
+    if not has_effect(overlay, record, environment):
+        raise InvalidRecord([Problem("contracts", "are unchanged", "Change a value, or force a breaker.")])
+    return overlay
+
+
+def apply_checked_patch(record: DesignRecord, environment: str, patch: Patch) -> OverriddenRecord:
     problems = list(_check_patch_keys(record, patch))
     if problems:
         raise InvalidRecord(problems)
-    base = narrow_to_environment(record, environment)
     overlay = apply_patch(record, environment, patch)
-    _require_no_new_errors(base, overlay.record)
-    if overlay.record == base and not overlay.forced:
-        raise InvalidRecord([Problem("contracts", "are unchanged", "Change a value, or force a breaker.")])
+    _require_no_new_errors(narrow_to_environment(record, environment), overlay.record)
     return overlay
+
+
+def has_effect(overlay: OverriddenRecord, record: DesignRecord, environment: str) -> bool:
+    return bool(overlay.forced) or overlay.record != narrow_to_environment(record, environment)
 
 
 def apply_patch(record: DesignRecord, environment: str, patch: Patch) -> OverriddenRecord:
@@ -213,8 +221,9 @@ def _check_policy_keys(policy_path: str, parts: dict[str, Any]) -> Iterator[Prob
 
 def _require_no_new_errors(base: DesignRecord, patched_record: DesignRecord) -> None:
     """Raise an error if the override causes errors that the record didn't have before."""
-    old_keys = {finding.key for finding in _find_errors(base)}
-    new_errors = [finding for finding in _find_errors(patched_record) if finding.key not in old_keys]
+    errors = list(_find_errors(patched_record))
+    old_keys = {finding.key for finding in _find_errors(base)} if errors else set()
+    new_errors = [finding for finding in errors if finding.key not in old_keys]
     if new_errors:
         raise InvalidRecord([Problem(finding.path, finding.message.rstrip("."), finding.fix) for finding in new_errors])
 
