@@ -1,0 +1,147 @@
+"""A plan in sentences, for pages, change sets, `can-release` and the API. Pure functions."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from registry.design.quantities.plurals import format_count, join_words
+from registry.models import Override
+from registry.services.live.plans import risks
+from registry.services.live.plans.plan import Ending, Plan
+from registry.services.live.plans.state import Action
+from registry.support.errors import Invalid
+
+MAX_NAMES = 10
+
+
+@dataclass(frozen=True, slots=True)
+class Note:
+    headline: str
+    detail: str = ""
+    is_warning: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.headline} {self.detail}".strip()
+
+
+def list_notes(plan: Plan) -> list[Note]:
+    """Return what the step does besides changing values, the warnings first."""
+    notes = [*describe_losses(plan), *describe_undone_rollbacks(plan), *map(describe_ending, plan.iter_endings())]
+    for ending in plan.when_due.iter_endings() if plan.when_due else ():
+        notes.append(Note(f"If it is still running then: {describe_ending(ending).headline}", ending.reason, True))
+    if plan.objection is None:
+        notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
+    notes.sort(key=lambda note: not note.is_warning)
+    if plan.step.action == Action.APPROVE:
+        notes.insert(0, _describe_approval(plan))
+    return notes
+
+
+def describe_objection(plan: Plan) -> str:
+    objection = plan.objection
+    if objection is None:
+        return ""
+    problems = objection.problems if isinstance(objection, Invalid) else []
+    details = [f"{problem.path}: {problem.message}." for problem in problems]
+    return " ".join([objection.message, *details, objection.fix]).strip()
+
+
+def describe_ending(ending: Ending) -> Note:
+    work, name = ending.work, ending.work.environment.name
+    if isinstance(work, Override):
+        verb = f"loses values of {join_words(ending.contracts)}" if ending.contracts else "ends"
+        return Note(f"{ending.owner.name}’s override in {name} {verb}: “{work.reason}”", ending.reason, True)
+    verb = "ends" if ending.kind == "rollout" else "will not run"
+    return Note(
+        f"{ending.owner.name}’s {ending.kind} of {work.revision.version} in {name} {verb}.", ending.reason, True
+    )
+
+
+def describe_losses(plan: Plan) -> Iterator[Note]:
+    name = plan.environment.name
+    for contract, instances in plan.lost_contracts.items():
+        headline = f"This version has no contract {contract}, which is in use in {name}."
+        effect = "Those calls fail, or in the mode signed they lose all settings."
+        yield Note(headline, f"It is used by {_name_instances(instances)}. {effect}", True)
+    if plan.excluded_instances:
+        headline = f"This version removes a system that runs in {name}."
+        yield Note(headline, f"No further release reaches {_name_instances(plan.excluded_instances)}.", True)
+
+
+def describe_undone_rollbacks(plan: Plan) -> Iterator[Note]:
+    for undone in plan.undone_rollbacks:
+        reason = undone.rollback.reason
+        values = [f"{change.label} is {change.after_text} again." for change in undone.repeated[:MAX_NAMES]]
+        if len(undone.repeated) > MAX_NAMES:
+            values.append(f"So are {format_count(len(undone.repeated) - MAX_NAMES, 'more value')}.")
+        detail = f"With this version, {' '.join(values)}" if values else ""
+        yield Note(f"{undone}: “{reason}”" if reason else f"{undone}.", detail, True)
+
+
+def describe_override_end(plan: Plan) -> str:
+    """Return how long the override of the step really lasts."""
+    override, running = plan.after.override, plan.before.override
+    assert override is not None
+    end = f"until {override.expires_at:%H:%M} UTC"
+    if running and running.expires_at == override.expires_at:
+        return f"As long as the running override, {end}"
+    hours, minutes = divmod(plan.step.minutes, 60)
+    return f"For {format_count(plan.step.minutes, 'minute') if minutes else format_count(hours, 'hour')}, {end}"
+
+
+def _name_instances(instances: list[str]) -> str:
+    names = instances[:MAX_NAMES]
+    if len(instances) > MAX_NAMES:
+        names.append(format_count(len(instances) - MAX_NAMES, "more instance"))
+    return join_words(names)
+
+
+def _describe_approval(plan: Plan) -> Note:
+    name, served = plan.environment.name, plan.before.revision
+    headline = f"{name} serves {served.version if served else 'nothing yet'}."
+    if served and plan.undoes_own_rollback:
+        verb = "promotes" if plan.environment.promoted_from_id else "publishes"
+        detail = f"It gets this version only if an approver {verb} it, which undoes the rollback."
+        return Note(f"{name} stays rolled back to {served.version}.", detail, True)
+    if not plan.makes_release:
+        return Note(headline, "It gets this version only by promotion.")
+    if risks.list_standing_rollbacks(plan.before):
+        return Note(headline, "The approval releases this version there: it has none of the rolled-back values.")
+    return Note(headline, "The approval releases this version there.")
+
+
+def _describe_override(plan: Plan) -> Iterator[Note]:
+    override = plan.before.override
+    if override is None or plan.when_due:
+        return
+    subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
+    if plan.step.action == Action.BEGIN_OVERRIDE:
+        yield Note(f"This adds to {subject}: “{override.reason}”", "The values of both end together.")
+    elif plan.step.action == Action.END_OVERRIDE and plan.revision:
+        yield Note(f"Without {subject}, the values of {plan.revision.version} apply.")
+    elif plan.after.patch == plan.before.patch:
+        yield Note(f"{subject} stays until {override.expires_at:%H:%M} UTC: “{override.reason}”")
+    elif plan.overlay:
+        forced = [f"The breaker of {name} stays forced {state}." for name, state in plan.overlay.forced.items()]
+        yield Note(f"The rest of the override stays until {override.expires_at:%H:%M} UTC.", " ".join(forced))
+
+
+def _describe_rollout(plan: Plan) -> Iterator[Note]:
+    rollout = plan.before.rollout
+    if rollout is None or plan.revision is None or plan.when_due:
+        return
+    subject = f"{rollout.started_by.name}’s rollout of {rollout.revision.version} in {plan.environment.name}"
+    if plan.step.action == Action.ROLL_BACK_ROLLOUT:
+        yield Note(f"This stops {subject}.", f"All instances return to {plan.revision.version}.")
+    elif plan.after.rollout:
+        yield Note(f"{subject} goes on.")
+
+
+def _describe_schedule(plan: Plan) -> Iterator[Note]:
+    schedule = plan.after.schedule
+    if schedule is None or plan.step.action in (Action.BEGIN_OVERRIDE, Action.END_OVERRIDE):
+        return
+    subject = f"{schedule.revision.version} in {plan.environment.name}"
+    if plan.schedule_obstacle:
+        yield Note(f"As things stand, the scheduled release of {subject} is refused.", plan.schedule_obstacle, True)
+    elif plan.before.schedule:
+        yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%d %B, %H:%M} UTC.")

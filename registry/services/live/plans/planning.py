@@ -1,0 +1,205 @@
+"""Plans every change of what is served. It reads neither the database nor the clock."""
+
+from dataclasses import replace
+from datetime import datetime, timedelta
+
+from registry.delivery.override_fitting import fit_override
+from registry.delivery.overrides import apply_override, merge_patches
+from registry.design.record.findings import InvalidRecord
+from registry.models import Environment, Override, Revision, Rollout, ScheduledRelease
+from registry.services.live.plans import obstacles, risks
+from registry.services.live.plans.plan import Ending, Plan
+from registry.services.live.plans.state import Action, Rollback, State, Step
+from registry.services.validation import MAX_REMARK_LENGTH
+from registry.support.errors import Conflict, Invalid
+
+DOUBLE_CLICK = timedelta(minutes=1)
+
+
+def plan_release(state: State, step: Step, now: datetime) -> Plan:
+    """Return what the step does. If it isn't possible, the plan has an objection and changes nothing."""
+    before = state.environments[step.environment.pk]
+    revision = step.find_revision(state)
+    plan = Plan(state=state, step=step, at=now, revision=revision, after=before)
+    if revision and revision != before.revision:
+        plan.undone_rollbacks = risks.list_undone_rollbacks([before, *state.iter_earlier(step.environment)], revision)
+        plan.lost_contracts = risks.find_lost_contracts(before, revision)
+        plan.excluded_instances = risks.list_excluded_instances(before, revision)
+    try:
+        obstacles.require_possible(state, step)
+        if revision:
+            _take_step(plan, revision)
+    except (Conflict, Invalid) as objection:
+        plan.objection = objection
+        return plan
+    _check_schedule(plan, plan.environment)
+    if plan.after.rollbacks != before.rollbacks:
+        _pass_rollback_on(plan)
+    return plan
+
+
+def _take_step(plan: Plan, revision: Revision) -> None:
+    match plan.step.action:
+        case Action.APPROVE:
+            if plan.environment.release_policy == Environment.ReleasePolicy.AT_ONCE and not plan.undoes_own_rollback:
+                _cancel_older_schedule(plan)
+                _serve(plan, revision)
+        case Action.SCHEDULE:
+            _add_schedule(plan, revision)
+        case Action.RUN_SCHEDULE:
+            plan.after = replace(plan.after, schedule=None)
+            _serve(plan, revision)
+        case Action.START_ROLLOUT:
+            _start_rollout(plan, revision)
+        case Action.COMPLETE_ROLLOUT | Action.ROLL_BACK_ROLLOUT:
+            plan.after = replace(plan.after, rollout=None)
+            _serve(plan, revision)
+        case Action.BEGIN_OVERRIDE:
+            _begin_override(plan, revision)
+        case Action.END_OVERRIDE:
+            plan.after = replace(plan.after, override=None, patch=None)
+            _serve(plan, revision)
+        case _:
+            _serve(plan, revision)
+
+
+def _serve(plan: Plan, revision: Revision) -> None:
+    """Give all instances this version."""
+    plan.makes_release = True
+    if rollout := plan.after.rollout:
+        name = "this version" if revision.approved_at is None else revision.version
+        plan.endings.append(Ending(rollout, f"All instances get {name} at once."))
+    rollbacks = (*plan.after.rollbacks, *_list_new_rollbacks(plan, revision))
+    plan.after = replace(plan.after, revision=revision, rollout=None, rollbacks=rollbacks)
+    if revision != plan.before.revision:
+        _fit_override(plan, revision)
+
+
+def _list_new_rollbacks(plan: Plan, revision: Revision) -> list[Rollback]:
+    replaced = [plan.before.revision] if plan.before.revision else []
+    if plan.before.rollout and plan.step.action in (Action.ROLL_BACK, Action.ROLL_BACK_ROLLOUT):
+        replaced.append(plan.before.rollout.revision)
+    return [Rollback(newer, plan.at, plan.step.reason) for newer in replaced if newer.number > revision.number]
+
+
+def _fit_override(plan: Plan, revision: Revision) -> None:
+    override, patch = plan.after.override, plan.after.patch
+    if override is None or patch is None:
+        return
+    plan.overlay, misfits = fit_override(revision.record, plan.environment.slug, patch)
+    name = "this version" if revision.approved_at is None else revision.version
+    reason = f"Its values are part of {name}."
+    if misfits:
+        reason = f"It does not fit {name}. {' '.join(dict.fromkeys(misfits.values()))}"
+    if plan.overlay is None:
+        plan.endings.append(Ending(override, reason))
+        plan.after = replace(plan.after, override=None, patch=None)
+    elif misfits:
+        plan.endings.append(Ending(override, reason, tuple(misfits)))
+        plan.after = replace(plan.after, patch=plan.overlay.patch)
+
+
+def _begin_override(plan: Plan, revision: Revision) -> None:
+    """A running override is replaced by one with the values and reasons of both, which ends no earlier."""
+    step, before = plan.step, plan.before
+    patch, reason, expires_at = step.patch, step.reason, plan.at + timedelta(minutes=step.minutes)
+    if before.override and before.patch and before.override.expires_at > plan.at:
+        patch = patch and merge_patches(before.patch, patch)
+        if patch == before.patch and expires_at - before.override.expires_at < DOUBLE_CLICK:
+            return
+        reason = f"{reason} (before: {before.override.reason})"[:MAX_REMARK_LENGTH]
+        expires_at = max(expires_at, before.override.expires_at)
+    if patch is not None:
+        try:
+            plan.overlay = apply_override(revision.record, plan.environment.slug, patch)
+        except InvalidRecord as error:
+            raise Invalid(error.problems, "These values cannot be served.") from None
+        patch = plan.overlay.patch
+    override = Override(
+        integration=plan.state.integration,
+        environment=plan.environment,
+        patch=patch,
+        reason=reason,
+        begun_at=plan.at,
+        expires_at=expires_at,
+    )
+    plan.after = replace(plan.after, override=override, patch=patch)
+    _serve(plan, revision)
+
+
+def _start_rollout(plan: Plan, revision: Revision) -> None:
+    canaries = plan.step.canaries
+    assert canaries is not None
+    rollout = Rollout(
+        integration=plan.state.integration,
+        environment=plan.environment,
+        revision=revision,
+        chosen_instances=len(canaries.names),
+        total_instances=canaries.total,
+        tolerance_percent=canaries.options.tolerance_percent,
+        source=canaries.telemetry,
+        started_at=plan.at,
+        due_at=plan.at + timedelta(minutes=canaries.options.minutes),
+    )
+    plan.makes_release = True
+    plan.after = replace(plan.after, rollout=rollout)
+
+
+def _add_schedule(plan: Plan, revision: Revision) -> None:
+    schedule = ScheduledRelease(
+        integration=plan.state.integration,
+        environment=plan.environment,
+        revision=revision,
+        reason=plan.step.reason,
+        scheduled_at=plan.at,
+        confirmed_contracts=list(plan.lost_contracts),
+    )
+    if plan.step.due_at:
+        schedule.due_at = plan.step.due_at
+    plan.after = replace(plan.after, schedule=schedule)
+    plan.when_due = _plan_next(plan, Step(action=Action.RUN_SCHEDULE, environment=plan.environment))
+
+
+def _cancel_older_schedule(plan: Plan) -> None:
+    if schedule := plan.after.schedule:
+        assert plan.revision is not None
+        reason = "This version is newer."
+        if plan.revision.approved_at:
+            reason = f"{plan.revision.version} was approved in the meantime."
+        plan.endings.append(Ending(schedule, reason))
+        plan.after = replace(plan.after, schedule=None)
+
+
+def _check_schedule(plan: Plan, environment: Environment) -> None:
+    """End the schedule of an environment if it can never run after the step."""
+    state = plan.state.with_environment(plan.after)
+    schedule = state.environments[environment.pk].schedule
+    obstacle = obstacles.find_schedule_obstacle(state, environment)
+    if schedule is None or obstacle is None:
+        return
+    if obstacle.is_permanent and plan.makes_release:
+        plan.endings.append(Ending(schedule, obstacle.reason))
+        if environment == plan.environment:
+            plan.after = replace(plan.after, schedule=None)
+    elif environment == plan.environment:
+        plan.schedule_obstacle = obstacle.reason
+
+
+def _pass_rollback_on(plan: Plan) -> None:
+    for following in plan.state.list_next(plan.environment):
+        rollout = following.rollout
+        undone = rollout and risks.list_undone_rollbacks([plan.after], rollout.revision, after=rollout.started_at)
+        if undone:
+            stop = Step(
+                action=Action.ROLL_BACK_ROLLOUT,
+                environment=following.environment,
+                reason=f"{undone[0]}.",
+                is_automatic=True,
+            )
+            plan.stopped_rollouts.append(_plan_next(plan, stop))
+        else:
+            _check_schedule(plan, following.environment)
+
+
+def _plan_next(plan: Plan, step: Step) -> Plan:
+    return plan_release(plan.state.with_environment(plan.after), step, plan.at)
