@@ -5,6 +5,7 @@ import re
 PATHS = {
     "account": "/account/",
     "change-set": "/change-sets/{}/",
+    "changes": "/integrations/{}/changes/",
     "confirm": "/integrations/{}/confirm/",
     "design": "/integrations/{}/design/",
     "integration": "/integrations/{}/",
@@ -12,6 +13,7 @@ PATHS = {
     "letter": "/dead-letters/letters/{}/",
     "live": "/integrations/{}/live/",
     "monitoring": "/integrations/{}/monitoring/",
+    "override": "/integrations/{}/live/overrides/{}/",
     "people": "/people/",
     "person": "/people/{}/",
     "redrive": "/dead-letters/redrives/{}/",
