@@ -11,6 +11,7 @@ from registry.delivery.rollouts import hash_instance_name
 from registry.models import Environment, Integration, Person, Release, Rollout, System
 from registry.services.live import instances, releases, rollouts
 from registry.services.live.instances import Counters, IntegrationReport
+from registry.services.live.plans.state import RolloutOptions
 
 SLUG = "orders-to-payments"
 
@@ -33,7 +34,7 @@ class Fleet:
 
     def start(self, **plan: int) -> Rollout:
         """Start a rollout. The next reports contain failures from before it, which must not count."""
-        rollout = rollouts.start(self.new, self.environment, rollouts.Plan(**plan), by=self.by)
+        rollout = rollouts.start(self.new, self.environment, RolloutOptions(**plan), by=self.by)
         self.call(failures=100)
         return rollout
 

@@ -12,7 +12,7 @@ from api.openapi_decorators import PAGING_PARAMETERS, describe
 from registry.access import permissions
 from registry.design.change_sets.summaries import Summary
 from registry.design.record.findings import Problem
-from registry.models import ChangeSet, ChangeSetEntry, Environment, Integration, Person, Review, paginate
+from registry.models import ChangeSet, ChangeSetEntry, Environment, Integration, Person, Release, Review, paginate
 from registry.services.change_sets import moving, previews, reading, starting
 from registry.services.change_sets.runs import Action
 from registry.services.validation import clean_line
@@ -124,14 +124,25 @@ def _move(request: Request, key: int, action: Action) -> shapes.ChangeSet:
     body = bodies.parse_body(request, shapes.ChangeSetMove)
     environment = starting.find_by_slug(Environment, "environment", body.environment)
     moves = moving.list_moves(change_set, action, environment)
-    seen_releases = {move.entry.pk: move.seen_release for move in moves}
+    seen_plans = {move.entry.pk: move.plan.digest for move in moves}
     if body.integrations is not None:
-        seen_releases = {entry.pk: seen_releases.get(entry.pk, 0) for entry in _choose(change_set, body.integrations)}
-    elif doubtful := [move for move in moves if move.caution]:
+        seen_plans = {entry.pk: seen_plans.get(entry.pk, "") for entry in _choose(change_set, body.integrations)}
+    elif doubtful := [move for move in moves if _must_be_named(move)]:
         fix = "Name the records that you mean in integrations."
-        raise Invalid(Problem(move.entry.integration.slug, move.caution, fix) for move in doubtful)
-    moving.move(change_set, action, environment, seen_releases, reason=body.reason, by=by)
+        raise Invalid(Problem(move.entry.integration.slug, _explain(move), fix) for move in doubtful)
+    moving.move(change_set, action, environment, seen_plans, reason=body.reason, by=by)
     return _serialize(change_set, by)
+
+
+def _must_be_named(move: moving.Move) -> bool:
+    """Not every note of a plan counts, because requests that a release accepted have to succeed."""
+    before = move.plan.before
+    is_rolled_back = move.served is not None and move.served.kind == Release.Kind.ROLLED_BACK
+    return bool(before.rollout or before.override or is_rolled_back or move.has_other_changes or move.has_withheld_text)
+
+
+def _explain(move: moving.Move) -> str:
+    return " ".join(map(str, move.notes)) or "Its last release here was a rollback."
 
 
 def _find(request: Request, key: int) -> tuple[ChangeSet, Person]:

@@ -11,10 +11,17 @@ from api.live.releases import get_environment
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.services.live import release_checks
+from registry.services.live.plans.notes import list_notes
 
 PARAMETERS = (
     query_parameter("environment", "The slug of the environment. Required."),
     query_parameter("version", "A version such as 1.2, or draft or in-force. Default: the newest"),
+    query_parameter(
+        "strict",
+        "With true, undoing a rollback or dropping a contract in use fails a check instead of only giving a warning, "
+        "and an override that the version makes permanent fails none.",
+        ("true", "false"),
+    ),
 )
 
 
@@ -35,6 +42,8 @@ class ReleaseCheck(Shape):
         "override",
         "state",
         "review",
+        "rollbacks",
+        "contracts",
     ]
     """What was checked."""
     state: Literal["passed", "failed", "not_checked"]
@@ -57,7 +66,7 @@ class ReleaseChecks(Shape):
     checks: list[ReleaseCheck]
     """All checks."""
     warnings: list[str]
-    """What fails no check, such as a contract without a URL for the environment."""
+    """What to know besides, such as a contract without a URL, an undone rollback, or a rollout that would end."""
 
 
 class RetirementChecks(Shape):
@@ -79,14 +88,16 @@ class CanRelease(Endpoint):
         Nothing is released. CI can use `python -m integration_registry can-release`, which is part of the SDK.
         """
         owner = get_integration(slug)
-        params = query_params.parse(request, {"environment": (), "version": ()})
+        params = query_params.parse(request, query_params.to_choices(PARAMETERS))
         target_environment = get_environment(params["environment"])
         revision = get_version(owner, params["version"]).revision if params["version"] else owner.current
         assert revision is not None
-        checks = release_checks.check_release(owner, revision, target_environment)
+        plan = release_checks.plan_publishing(owner, revision, target_environment)
+        checks = release_checks.check_plan(plan, is_strict=params["strict"] == "true")
+        plan_warnings = [str(note) for note in list_notes(plan) if note.is_warning]
         return ReleaseChecks(
             can_release=release_checks.is_possible(checks),
-            warnings=release_checks.list_release_warnings(revision, target_environment),
+            warnings=release_checks.list_release_warnings(revision, target_environment) + plan_warnings,
             version=revision.version,
             environment=target_environment.slug,
             checks=[ReleaseCheck(**asdict(check)) for check in checks],

@@ -1,5 +1,7 @@
 """Releases, overrides and live status of an integration, for scripts, with the same functions as the console."""
 
+import re
+
 from django.shortcuts import get_object_or_404
 from rest_framework.request import Request
 from rest_framework.response import Response
@@ -13,9 +15,10 @@ from api.problems import ApiError
 from api.query_params import MAX_UNPAGED
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.models import Environment, Override, Release, ScheduledRelease, paginate
+from registry.models import Environment, Integration, Override, Release, Revision, ScheduledRelease, paginate
 from registry.services.live import board, overrides, releases
 from registry.services.live.board import EnvironmentStatus
+from registry.services.live.plans.plan import to_confirmed
 from registry.support.shortening import shorten
 
 FILTER_PARAMETERS = (
@@ -48,15 +51,10 @@ class RollBack(Endpoint):
         owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.RollBack)
-        environment = get_environment(body.environment)
-        candidates = Release.objects.filter(integration=owner, environment=environment, number=body.to)
-        target = candidates.select_related("environment").first()
-        if target is None:
-            problem = Problem(
-                "to", "is not a release of this integration in this environment", "See the list of releases."
-            )
-            raise ApiError("invalid", errors=[problem])
-        release = releases.roll_back(target, by=by, reason=body.reason, seen_release=body.seen)
+        target = get_release(owner, get_environment(body.environment), body.to)
+        release = releases.roll_back(
+            target, by=by, reason=body.reason, seen_release=body.seen, seen_plan=to_confirmed(body.plan)
+        )
         return build_json_response(serialize_release(release), status=201)
 
 
@@ -68,8 +66,15 @@ class Promote(Endpoint):
         owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.Promotion)
+        revision = get_approved_version(owner, body.revision) if body.revision else None
         release = releases.promote(
-            owner, get_environment(body.environment), by=by, reason=body.reason, seen_release=body.seen
+            owner,
+            get_environment(body.environment),
+            by=by,
+            reason=body.reason,
+            revision=revision,
+            seen_release=body.seen,
+            seen_plan=to_confirmed(body.plan),
         )
         return build_json_response(serialize_release(release), status=201)
 
@@ -102,6 +107,7 @@ class OverrideList(Endpoint):
             minutes=body.minutes,
             by=by,
             seen=body.seen,
+            seen_plan=to_confirmed(body.plan),
         )
         return build_json_response(serialize_override(override), status=201)
 
@@ -114,7 +120,7 @@ class EndOverride(Endpoint):
         override = get_object_or_404(Override, integration__slug=slug, pk=key)
         permissions.require_override_ender(by)
         body = bodies.parse_body(request, shapes.EndOfOverride)
-        overrides.end(override, by=by, note=body.note)
+        overrides.end(override, by=by, note=body.note, seen_plan=to_confirmed(body.plan))
         return serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key))
 
 
@@ -140,6 +146,28 @@ def get_environment(slug: str) -> Environment:
     if environment is None:
         raise ApiError("invalid", errors=[Problem("environment", "is none", "See /api/v1/environments.")])
     return environment
+
+
+def get_release(integration: Integration, environment: Environment, number: int) -> Release:
+    candidates = Release.objects.filter(integration=integration, environment=environment, number=number)
+    release = candidates.select_related("environment").first()
+    if release is None:
+        problem = Problem("to", "is not a release of this integration in this environment", "See the list of releases.")
+        raise ApiError("invalid", errors=[problem])
+    return release
+
+
+def get_approved_version(integration: Integration, version: str) -> Revision:
+    revision = None
+    if numbers := re.fullmatch(r"([0-9]{1,4})\.([0-9]{1,4})", version):
+        revision = (
+            integration.revisions.filter(major=int(numbers[1]), minor=int(numbers[2])).exclude(approved_at=None).first()
+        )
+    if revision is None:
+        raise ApiError(
+            "invalid", errors=[Problem("revision", "is not an approved version", "See the list of versions.")]
+        )
+    return revision
 
 
 def serialize_board_line(row: EnvironmentStatus) -> shapes.BoardLine:

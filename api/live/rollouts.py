@@ -8,14 +8,14 @@ from api import bodies
 from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_integration
 from api.live import shapes
-from api.live.releases import PROBLEMS, get_environment
+from api.live.releases import PROBLEMS, get_approved_version, get_environment
 from api.openapi_decorators import describe
-from api.problems import ApiError
 from api.query_params import MAX_UNPAGED
 from registry.access import permissions
-from registry.design.record.findings import Problem
 from registry.models import Rollout
 from registry.services.live import rollouts
+from registry.services.live.plans.plan import to_confirmed
+from registry.services.live.plans.state import RolloutOptions
 from registry.support.shortening import shorten
 
 
@@ -38,15 +38,15 @@ class RolloutList(Endpoint):
         owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.NewRollout)
-        major, minor = map(int, body.revision.split("."))
-        revision = owner.revisions.filter(major=major, minor=minor, approved_at__isnull=False).first()
-        if revision is None:
-            raise ApiError(
-                "invalid", errors=[Problem("revision", "is not an approved version", "See the list of versions.")]
-            )
-        plan = rollouts.Plan(body.percent, body.minutes, body.tolerance_percent)
         started = rollouts.start(
-            revision, get_environment(body.environment), plan, by=by, reason=body.reason, seen_release=body.seen
+            get_approved_version(owner, body.revision),
+            get_environment(body.environment),
+            RolloutOptions(body.percent, body.minutes, body.tolerance_percent),
+            by=by,
+            reason=body.reason,
+            seen_release=body.seen,
+            seen_plan=to_confirmed(body.plan),
+            confirmed_contracts=body.confirmed_contracts,
         )
         return build_json_response(_serialize_rollout(started), status=201)
 
@@ -66,7 +66,7 @@ class CompleteRollout(Endpoint):
         rollout = _get_rollout(slug, key)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.EndOfRollout)
-        return _serialize_rollout(rollouts.complete(rollout, by=by, note=body.note))
+        return _serialize_rollout(rollouts.complete(rollout, by=by, note=body.note, seen_plan=to_confirmed(body.plan)))
 
 
 class RollBackRollout(Endpoint):
@@ -77,7 +77,7 @@ class RollBackRollout(Endpoint):
         rollout = _get_rollout(slug, key)
         permissions.require_rollout_stopper(by)
         body = bodies.parse_body(request, shapes.EndOfRollout)
-        return _serialize_rollout(rollouts.roll_back(rollout, by=by, note=body.note))
+        return _serialize_rollout(rollouts.roll_back(rollout, by=by, note=body.note, seen_plan=to_confirmed(body.plan)))
 
 
 def _get_rollout(slug: str, key: int) -> Rollout:

@@ -1,14 +1,14 @@
 """Request and response types for live settings, releases, overrides and instances."""
 
 from datetime import datetime
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
 from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
 from registry.design.record.contracts import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
-from registry.services.live.rollouts import Plan
+from registry.services.live.plans.state import RolloutOptions
 
 
 class LiveCircuitBreaker(CircuitBreaker):
@@ -16,17 +16,6 @@ class LiveCircuitBreaker(CircuitBreaker):
 
     forced: Literal["open", "closed"] | None = None
     """Kept open (no calls) or closed (all calls) by an override. Absent if the circuit breaker works normally."""
-
-
-class LiveOverride(Shape):
-    """A temporary override included in these settings."""
-
-    id: int = Field(ge=1)
-    """The ID of the override."""
-    reason: str
-    """Why it was created."""
-    expires_at: datetime
-    """When it ends. The design's settings then follow in a new release."""
 
 
 class OperationSettings(Shape):
@@ -105,6 +94,26 @@ class TracingSettings(Shape):
     """Headers to pass on."""
     sampling_percent: str | None = Field(default=None, examples=["10"])
     """The percentage of calls to trace, as decimal text."""
+
+
+class AfterOverride(Shape):
+    """What applies when an override ends."""
+
+    contracts: dict[str, ContractSettings]
+    """The whole settings of each overridden contract, without the override."""
+
+
+class LiveOverride(Shape):
+    """A temporary override included in these settings."""
+
+    id: int = Field(ge=1)
+    """The ID of the override."""
+    reason: str
+    """Why it was created."""
+    expires_at: datetime
+    """When it ends. The design's settings then follow in a new release."""
+    afterwards: AfterOverride | None = None
+    """For a client that can't read its settings at `expires_at`. Absent in releases made before 0.8.0."""
 
 
 class LiveRollout(Shape):
@@ -291,6 +300,8 @@ class Release(Shape):
     """The reason, if one was given."""
     override: int | None
     """The override that is included."""
+    override_patch: dict[str, Any] | None = None
+    """What remains of the override's patch, if a part of it didn't fit a version."""
     released_by: str
     """The username of the person who released it, or who scheduled it."""
     released_at: datetime
@@ -306,7 +317,14 @@ class ReleasePage(Page):
     """The releases, newest first."""
 
 
-class RollBack(Shape):
+class PlannedStep(Shape):
+    """A request that can be bound to its plan."""
+
+    plan: str | None = Field(default=None, pattern="^[0-9a-f]{64}$")
+    """The `digest` of the plan that you read. If the effect has changed since, the response is 409."""
+
+
+class RollBack(PlannedStep):
     """The release to return to."""
 
     environment: Text
@@ -319,18 +337,20 @@ class RollBack(Shape):
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 
-class Promotion(Shape):
+class Promotion(PlannedStep):
     """The environment to release in."""
 
     environment: Text
     """The slug of an environment that is released by promotion."""
+    revision: str | None = Field(default=None, pattern=r"^[0-9]{1,4}\.[0-9]{1,4}$", examples=["1.2"])
+    """The version that you checked. If the previous environment serves another one, the response is 409."""
     reason: Reason = ""
     """The reason, if any."""
     seen: SeenRelease
     """The number of the current release there, or 0 if there is none. If it has changed, the response is 409."""
 
 
-class NewOverride(Shape):
+class NewOverride(PlannedStep):
     """Temporary policy values."""
 
     environment: Text
@@ -347,7 +367,7 @@ class NewOverride(Shape):
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 
-class EndOfOverride(Shape):
+class EndOfOverride(PlannedStep):
     """A request to end an override early."""
 
     note: Reason = ""
@@ -390,26 +410,28 @@ class Overrides(Shape):
     """The overrides, newest first."""
 
 
-class NewRollout(Shape):
+class NewRollout(PlannedStep):
     """A version to release gradually."""
 
     environment: Text
     """The slug of the environment."""
     revision: str = Field(pattern=r"^[0-9]{1,4}\.[0-9]{1,4}$", examples=["1.2"])
     """An approved version."""
-    percent: int = Field(default=Plan().percent, strict=True)
+    percent: int = Field(default=RolloutOptions().percent, strict=True)
     """The share of instances that get it first, from 1 to 50. It is rounded up to whole instances."""
-    minutes: int = Field(default=Plan().minutes, strict=True)
+    minutes: int = Field(default=RolloutOptions().minutes, strict=True)
     """How long they are watched, from 2 to 1,440 minutes."""
-    tolerance_percent: int = Field(default=Plan().tolerance_percent, strict=True)
+    tolerance_percent: int = Field(default=RolloutOptions().tolerance_percent, strict=True)
     """By how many percentage points their error rate may exceed that of the others, from 0 to 50."""
+    confirmed_contracts: list[Annotated[str, Field(pattern=r"^[^\x00]{1,100}$")]] = Field(default=[], max_length=50)
+    """Contracts in use that the version may drop. If it drops others, the rollout doesn't complete by itself."""
     reason: Reason = ""
     """The reason, if any."""
     seen: SeenRelease
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 
-class EndOfRollout(Shape):
+class EndOfRollout(PlannedStep):
     """A request to end a rollout early."""
 
     note: Reason = ""

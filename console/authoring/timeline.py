@@ -6,10 +6,10 @@ from datetime import datetime
 from itertools import groupby
 from typing import Literal
 
-from django.db.models import Prefetch, QuerySet
+from django.db.models import OuterRef, Prefetch, QuerySet, Subquery
 
 from registry.design.diff import compare
-from registry.models import Environment, Integration, Release, Review, Revision
+from registry.models import Environment, Integration, Override, Release, Review, Revision, Rollout, ScheduledRelease
 from registry.models.live.releases import ReleaseQuerySet
 from registry.services.authoring import verdicts
 
@@ -38,13 +38,14 @@ class ReleaseInEnvironment:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """An approved version with its review, a review that was returned, or releases that were made together."""
+    """An approved version with its review, a returned review, releases made together, or a schedule that didn't run."""
 
     at: datetime
-    kind: Literal["version", "review", "release"]
+    kind: Literal["version", "review", "release", "schedule"]
     revision: Revision
     review: Review | None = None
     releases: tuple[ReleaseInEnvironment, ...] = ()
+    schedule: ScheduledRelease | None = None
 
     @property
     def live_in(self) -> list[str]:
@@ -66,20 +67,28 @@ def load_page(
     releases = Release.objects.filter(integration=integration)
     revisions = integration.revisions.filter(approved_at__isnull=False)
     reviews = integration.reviews.filter(state__in=RETURNED_STATES)
+    schedules = integration.scheduled.filter(release=None).exclude(ended_at=None)
     if environment:
+        schedules = schedules.filter(environment=environment)
         releases, revisions, reviews = releases.filter(environment=environment), revisions.none(), reviews.none()
     if before:
+        schedules = schedules.filter(ended_at__lt=before)
         releases = releases.filter(released_at__lt=before)
         revisions = revisions.filter(approved_at__lt=before)
         reviews = reviews.filter(ended_at__lt=before)
     release_times = releases.order_by().values_list("released_at", flat=True).distinct()
-    other_times = (revisions.order_by().values_list("approved_at"), reviews.order_by().values_list("ended_at"))
+    other_times = (
+        revisions.order_by().values_list("approved_at"),
+        reviews.order_by().values_list("ended_at"),
+        schedules.order_by().values_list("ended_at"),
+    )
     times = list(release_times.union(*other_times).order_by("-released_at")[: MAX_MOMENTS + 1])
     if not times:
         return [], None
     oldest = times[:MAX_MOMENTS][-1]
     # The sort is stable: a release stays above the approval that made it.
     entries = [
+        *_iter_schedules(schedules.filter(ended_at__gte=oldest)),
         *_iter_releases(integration, releases.filter(released_at__gte=oldest)),
         *_iter_versions(revisions.filter(approved_at__gte=oldest)),
         *_iter_reviews(reviews.filter(ended_at__gte=oldest)),
@@ -131,6 +140,14 @@ def _iter_reviews(reviews: QuerySet[Review]) -> Iterator[Entry]:
         yield Entry(review.ended_at, "review", review.revision, review)
 
 
+def _iter_schedules(schedules: QuerySet[ScheduledRelease]) -> Iterator[Entry]:
+    for schedule in schedules.select_related("revision", "environment", "scheduled_by", "ended_by").defer(
+        "revision__document"
+    ):
+        assert schedule.ended_at is not None
+        yield Entry(schedule.ended_at, "schedule", schedule.revision, schedule=schedule)
+
+
 def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Iterator[Entry]:
     in_force = Release.objects.filter(integration=integration).in_force()
     rows = in_force.values_list("environment", "pk", "revision__number")
@@ -142,6 +159,16 @@ def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Itera
 
     releases = releases.with_actor().select_related("revision", "released_by", "environment", "rollout__revision")
     releases = releases.defer("body", "revision__document", "rollout__revision__document")
+    ended_with_it = {
+        "integration": integration,
+        "environment": OuterRef("environment"),
+        "ended_at": OuterRef("released_at"),
+    }
+    misfits = Override.objects.filter(**ended_with_it, ended_by=None).exclude(end_note="")
+    replaced = Rollout.objects.filter(**ended_with_it, state=Rollout.State.REPLACED)
+    releases = releases.annotate(
+        ended_override=Subquery(misfits.values("pk")[:1]), ended_rollout=Subquery(replaced.values("pk")[:1])
+    )
     ordered = releases.order_by("-released_at", "environment__position", "-id")
     for (at, revision, *_), together in groupby(ordered, key=_identify_action):
         yield Entry(at, "release", revision, releases=tuple(map(locate, together)))

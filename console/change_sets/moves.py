@@ -19,7 +19,7 @@ from registry.services.change_sets.runs import Action
 from registry.services.validation import truncate
 from registry.support.errors import DomainError
 
-_CHOICE = re.compile(r"\b([0-9]{1,18}):([0-9]{1,18})\b")
+_CHOICE = re.compile(r"\b([0-9]{1,18}):([0-9a-f]{64})\b")
 
 
 class MoveForm(ReasonForm):
@@ -47,11 +47,11 @@ def _move(request: PageRequest, key: int, action: Action, verb: str) -> HttpResp
     permissions.require_releaser(by)
     environment = get_object_or_404(Environment, slug=truncate(request.GET.get("environment", ""), 100))
     typed = MoveForm.read(request)
-    seen_releases = {int(entry): int(number) for entry, number in _CHOICE.findall(" ".join(typed["chosen"]))}
+    seen_plans = {int(entry): digest for entry, digest in _CHOICE.findall(" ".join(typed["chosen"]))}
     refusal = None
     if request.method == "POST":
         try:
-            moving.move(change_set, action, environment, seen_releases, reason=typed["reason"], by=by)
+            moving.move(change_set, action, environment, seen_plans, reason=typed["reason"], by=by)
             return redirect("change-set", key)
         except DomainError as error:
             refusal = error
@@ -60,7 +60,7 @@ def _move(request: PageRequest, key: int, action: Action, verb: str) -> HttpResp
         "title": f"{verb} {environment.name}",
         "moves": moving.list_moves(change_set, action, environment),
         "is_reason_optional": action == Action.PROMOTE,
-        "typed": typed | {"chosen": seen_releases},
+        "typed": typed | {"chosen": seen_plans},
     }
     return _render(request, "console/change_sets/move.html", context, refusal)
 

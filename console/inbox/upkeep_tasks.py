@@ -10,6 +10,7 @@ from console.inbox.action_rows import DUE, LATE, ActionRow
 from console.inbox.pending_rows import MAX_ROWS
 from registry.access import permissions
 from registry.models import ChangeSetEntry, PendingPromotion, Person, Reorganisation, Review, ReviewCheck, inbox
+from registry.services.live.promotions import find_undone_rollbacks
 from registry.support.shortening import shorten
 
 
@@ -53,20 +54,38 @@ def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[ActionRow]:
 
 
 def _build_promotion_tasks() -> Iterator[ActionRow]:
-    promotions = PendingPromotion.objects.waiting().select_related("integration", "environment", "revision")
+    promotions = (
+        PendingPromotion.objects.waiting().with_rollback_flag().select_related("integration", "environment", "revision")
+    )
     fields = ("integration__name", "integration__slug", "revision__major", "revision__minor", "revision__approved_at")
     entries = ChangeSetEntry.objects.filter(review__revision=OuterRef("revision"), review__state=Review.State.APPROVED)
     listed_sets = set()
     with_sets: Any = promotions.annotate(
         set_id=Subquery(entries.values("change_set")), set_title=Subquery(entries.values("change_set__title"))
     )
-    for promotion in shorten(with_sets.only(*fields, "environment__name", "environment__slug"), MAX_ROWS, "tasks"):
+    listed = shorten(with_sets.only(*fields, "environment__name", "environment__slug"), MAX_ROWS, "tasks")
+    undone_rollbacks = find_undone_rollbacks([promotion.pk for promotion in listed if promotion.had_rollback])
+    for promotion in listed:
         integration, revision, environment = promotion.integration, promotion.revision, promotion.environment
         url = reverse(
             "release", args=[integration.slug], query={"environment": environment.slug, "version": revision.version}
         )
         text = f"Not live in {environment.name} yet."
-        if promotion.set_id is None:
+        if undone := undone_rollbacks.get(promotion.pk):
+            if all(earlier.rollback.withdrawn != revision for earlier in undone):
+                text += f" {undone[0]}, and this version has its values."
+                yield ActionRow(
+                    DUE,
+                    revision.approved_at,
+                    "approved",
+                    "warning",
+                    integration.name,
+                    revision.version,
+                    text,
+                    url,
+                    "Check",
+                )
+        elif promotion.set_id is None:
             yield ActionRow(
                 DUE, revision.approved_at, "approved", "up", integration.name, revision.version, text, url, "Promote"
             )

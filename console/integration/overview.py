@@ -23,10 +23,11 @@ from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Override, Revision
+from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision
 from registry.models.contacts import Contact, list_contacts
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
+from registry.services.live import releases
 from registry.services.monitoring import paging, waiting_letters
 from registry.services.monitoring.observations.estimates import load_all_estimates
 from registry.support.shortening import shorten
@@ -138,9 +139,9 @@ def _get_live_record(integration: Integration, environment: Environment | None) 
 
 def _apply_override(record: DesignRecord, integration: Integration, environment: Environment | None) -> DesignRecord:
     if environment and vars(integration)["overridden"]:
-        override = Override.objects.running().filter(integration=integration, environment=environment).first()
-        if override:
-            return apply_patch(record, environment.slug, override.patch).record
+        release = releases.get_in_force(integration, environment)
+        if release and release.patch:
+            return apply_patch(record, environment.slug, release.patch).record
     return record
 
 

@@ -13,16 +13,25 @@ from console.charts import policy_picture
 from console.current_user import get_user
 from console.integration import subject
 from console.live import settings_table
+from console.live.overrides import build_override_step
 from console.live.release_comparison import build_served_record
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
-from registry.models import Alert, Integration, Override, Person, Release
+from registry.models import Alert, Environment, Integration, Override, Person, Release
 from registry.models.monitoring import minutes
-from registry.services.live import board, roll_backs, safeguard
+from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus
+from registry.services.live.plans.loading import load_state, make_plans
+from registry.services.live.plans.obstacles import find_schedule_obstacle
+from registry.services.live.plans.risks import list_standing_rollbacks
+from registry.services.live.plans.state import (
+    Action,
+    EnvironmentState,
+    Step,
+)
 from registry.services.monitoring import effects
 from registry.support.shortening import shorten, widen
 from registry.telemetry.reported import add_minutes
@@ -59,13 +68,27 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "may_end_override": selected and selected.override and permissions.may_end_override(by),
         "earlier": _find_earlier_release(release) if release and may_release else None,
-        "sections_to_restore": _list_sections_to_restore(integration, release) if release else [],
         **_build_alert_context(integration, selected),
         "to_review": _list_overrides_to_review(integration),
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
         **(_build_settings_context(release) if release else {}),
     }
+    is_behind = release and release.revision_id != integration.in_force_id
+    if selected and (context["may_override"] or selected.override or selected.scheduled or is_behind):
+        context |= _build_plan_context(integration, selected.environment)
     return render(request, "console/live/live.html", context)
+
+
+def _build_plan_context(integration: Integration, environment: Environment) -> dict[str, Any]:
+    state = load_state(integration)
+    steps = (build_override_step(environment), Step(action=Action.END_OVERRIDE, environment=environment))
+    override_plan, end_plan = make_plans([(state, step) for step in steps])
+    return {
+        "override_plan": override_plan,
+        "end_plan": end_plan,
+        "schedule_obstacle": find_schedule_obstacle(end_plan.state, environment),
+        "sections_to_restore": _list_sections_to_restore(integration, end_plan.before),
+    }
 
 
 def _build_settings_context(release: Release) -> dict[str, Any]:
@@ -81,17 +104,19 @@ def _build_settings_context(release: Release) -> dict[str, Any]:
     }
 
 
-def _list_sections_to_restore(integration: Integration, release: Release) -> list[str]:
+def _list_sections_to_restore(integration: Integration, current: EnvironmentState) -> list[str]:
     """After a roll-back, return the sections in which the newest version has other settings than the served one."""
-    newest, served = subject.get_revision(integration, "").record, release.revision.record
-    if release.revision_id == integration.in_force_id or not roll_backs.list_roll_backs(release, newest):
+    if current.revision is None or not list_standing_rollbacks(current):
         return []
-    newest_part, served_part = (extract_served_part(record, release.environment.slug) for record in (newest, served))
+    newest, served = subject.get_revision(integration, "").record, current.revision.record
+    newest_part, served_part = (extract_served_part(record, current.environment.slug) for record in (newest, served))
     return [section for section in SECTIONS if getattr(newest_part, section) != getattr(served_part, section)]
 
 
 def _find_earlier_release(release: Release) -> Release | None:
-    """Return the last release of an older version in the same environment, which a roll-back would return to."""
+    """Return the release to which a rollback returns. That of a rollout has the version from before the rollout."""
+    if release.kind == Release.Kind.ROLLOUT:
+        return release
     releases = Release.objects.filter(integration=release.integration_id, environment=release.environment_id)
     return releases.filter(revision__number__lt=release.revision.number).only("number").order_by("-number").first()
 

@@ -14,7 +14,7 @@ from console.charts import policy_picture
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.forms import form_pages
-from console.forms.action_forms import FlagField, NoteForm, NumberField, ReasonForm
+from console.forms.action_forms import FlagField, NoteForm, NumberField, ReasonForm, TextField
 from console.integration import subject
 from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
@@ -30,18 +30,18 @@ from registry.design.record.policy import Policy
 from registry.models import Environment, Integration, Override, Release
 from registry.models.monitoring import minutes as reported_minutes
 from registry.services.live import board, overrides, releases
+from registry.services.live.plans.loading import load_plan, load_state, make_plans
+from registry.services.live.plans.notes import describe_override_end
+from registry.services.live.plans.state import (
+    DEFAULT_OVERRIDE_MINUTES,
+    Action,
+    Step,
+)
 from registry.services.monitoring import effects
 from registry.support.errors import DomainError
 
 MAX_WAIT_S = 3_600
-DURATION_CHOICES = (
-    (15, "15 minutes"),
-    (30, "30 minutes"),
-    (60, "1 hour"),
-    (120, "2 hours"),
-    (240, "4 hours"),
-    (480, "8 hours"),
-)
+DURATIONS_MINUTES = (15, 30, 60, 120, 240, 480)
 FORCED_CHOICES = (
     ("", "As it is"),
     ("open", "Force open: block all calls"),
@@ -51,6 +51,7 @@ FORCED_CHOICES = (
 
 class EmergencyForm(forms.Form):
     reason = forms.CharField(max_length=500, widget=forms.TextInput({"autofocus": True}))
+    plan = forms.CharField(required=False, widget=forms.HiddenInput)
 
     def __init__(self, posted: Any, names: list[str], contract: str) -> None:
         super().__init__(posted, initial={"contract": contract if contract in names else ""})
@@ -79,10 +80,11 @@ class Words(NamedTuple):
 
 class OverrideForm(ReasonForm):
     minutes = NumberField(default=0)
-    seen = NumberField()
+    plan = TextField()
 
 
 class EndForm(NoteForm):
+    plan = TextField()
     to_live = FlagField()
 
 
@@ -92,10 +94,18 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     if request.method != "POST":
         return _render_form(request, integration, before)
+    typed = OverrideForm.read(request)
     try:
         patch = _build_form(request, before).require_patch()
         new_override = overrides.begin(
-            integration, before.environment, patch=patch, adds=True, by=get_user(request), **OverrideForm.read(request)
+            integration,
+            before.environment,
+            patch=patch,
+            adds=True,
+            by=get_user(request),
+            reason=typed["reason"],
+            minutes=typed["minutes"],
+            seen_plan=typed["plan"],
         )
     except DomainError as error:
         return _render_form(request, integration, before, error)
@@ -107,18 +117,28 @@ def preview(request: PageRequest, slug: str) -> HttpResponse:
     return _render_form(request, *_find_release(request, slug))
 
 
+def build_override_step(environment: Environment, minutes: int = DEFAULT_OVERRIDE_MINUTES) -> Step:
+    """Return the step of a form whose values aren't typed yet."""
+    return Step(action=Action.BEGIN_OVERRIDE, environment=environment, minutes=minutes, adds=True)
+
+
 def _render_form(
     request: PageRequest, integration: Integration, before: Release, refusal: DomainError | None = None
 ) -> HttpResponse:
     by = get_user(request)
     form = _build_form(request, before)
-    minutes = OverrideForm.read(request)["minutes"]
+    minutes = OverrideForm.read(request)["minutes"] or DEFAULT_OVERRIDE_MINUTES
+    state = load_state(integration)
+    plans = make_plans([(state, build_override_step(before.environment, length)) for length in DURATIONS_MINUTES])
+    # Durations that a running override outlasts all have its end, and are offered once.
+    durations = {describe_override_end(plan): plan.step.minutes for plan in reversed(plans) if plan.objection is None}
     context = subject.build_head_context(integration, by=by, tab="live") | {
         **form.build_context(list_problems(refusal) if refusal else [], ("reason", "minutes")),
         "before": before,
         "picture": _draw(before, form),
-        "minutes": DURATION_CHOICES,
-        "chosen": minutes or overrides.DEFAULT_MINUTES,
+        "plan": plans[0],
+        "minutes": sorted((length, label) for label, length in durations.items()),
+        "chosen": max((length for length in durations.values() if length <= minutes), default=minutes),
         "forced": FORCED_CHOICES,
     }
     return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
@@ -191,20 +211,31 @@ def _handle_emergency(
             raise DomainError("Calls already wait that long.", "Enter a longer time.")
         patch = {"contracts": contracts}
         new_override = overrides.begin(
-            integration, environment, patch=patch, reason=cleaned["reason"], by=get_user(request), adds=True
+            integration,
+            environment,
+            patch=patch,
+            reason=cleaned["reason"],
+            by=get_user(request),
+            adds=True,
+            seen_plan=cleaned["plan"],
         )
         return _confirm(request, new_override, f"{words.done} in {environment.name}")
 
+    def build_page() -> dict[str, Any]:
+        plan = load_plan(integration, build_override_step(environment))
+        duration = "" if plan.objection else f"{describe_override_end(plan)}. Then the design is served again."
+        return {
+            "title": f"{words.action} in {environment.name}",
+            "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),
+            "plan": plan,
+            "button": words.action,
+            "crumb": form_pages.Link(integration.name, reverse("live", args=[integration.slug], query=request.GET)),
+        }
+
     contract = request.GET.get("contract", "")
-    duration = "For 1 hour, unless someone ends the override. Then the design is served again."
-    page = {
-        "title": f"{words.action} in {environment.name}",
-        "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),
-        "button": words.action,
-        "crumb": form_pages.Link(integration.name, reverse("live", args=[integration.slug], query=request.GET)),
-    }
+    template = "console/live/quick_override.html"
     return form_pages.handle(
-        request, form_pages.TEMPLATE, lambda posted: form_class(posted, list(policies), contract), submit, lambda: page
+        request, template, lambda posted: form_class(posted, list(policies), contract), submit, build_page
     )
 
 
@@ -226,7 +257,7 @@ def end(request: PageRequest, slug: str, key: int) -> HttpResponse:
     environment = current_override.environment
     typed = EndForm.read(request)
     try:
-        release = overrides.end(current_override, by=get_user(request), note=typed["note"])
+        release = overrides.end(current_override, by=get_user(request), note=typed["note"], seen_plan=typed["plan"])
     except DomainError as error:
         return _render_page(request, slug, current_override, error)
     messages.success(request, f"{release.revision.version} is live again in {environment.name}, without the override.")
@@ -256,18 +287,14 @@ def _render_page(
 ) -> HttpResponse:
     by = get_user(request)
     integration = subject.find(slug)
-    first = (
-        current_override.releases.select_related("revision", "override", "environment")
-        .defer("body")
-        .order_by("number")
-        .first()
-    )
-    assert first is not None
-    design = Release(environment=current_override.environment, revision=first.revision)
-    diff = compare_releases(design, first)
+    own_releases = current_override.releases.select_related("revision", "override", "environment").defer("body")
+    first, *later = own_releases.order_by("number")
+    compared = later[-1] if later and current_override.is_running else first
+    diff = compare_releases(Release(environment=current_override.environment, revision=compared.revision), compared)
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "override": current_override,
         "first": first,
+        "compared": compared,
         "difference": diff,
         "comparison": diff.comparison,
         "may_end": current_override.is_running and permissions.may_end_override(by),
@@ -277,6 +304,10 @@ def _render_page(
         "refused": refusal,
         "note": NoteForm.read(request)["note"],
     }
+    if context["may_end"]:
+        context["plan"] = load_plan(
+            integration, Step(action=Action.END_OVERRIDE, environment=current_override.environment)
+        )
     return render(request, "console/live/override.html", context, status=get_status(refusal) if refusal else 200)
 
 
@@ -302,8 +333,8 @@ def _find_release(request: PageRequest, slug: str) -> tuple[Integration, Release
 
 def _get_served_record(before: Release) -> DesignRecord:
     record = before.revision.record
-    if before.override:
-        record = apply_patch(record, before.environment.slug, before.override.patch).record
+    if before.patch:
+        record = apply_patch(record, before.environment.slug, before.patch).record
     return record
 
 
@@ -312,7 +343,7 @@ def _build_form(request: PageRequest, before: Release) -> PolicyForm:
 
 
 def _draw(before: Release, form: PolicyForm) -> policy_picture.Picture | None:
-    patch = merge_patches(before.override.patch if before.override else {"contracts": {}}, form.parse_patch())
+    patch = merge_patches(before.patch or {"contracts": {}}, form.parse_patch())
     try:
         record = apply_patch(before.revision.record, before.environment.slug, patch).record
     except InvalidRecord:

@@ -1,12 +1,17 @@
 """Compares releases: the settings of each as a record, and the differences between two of them."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from console.comparisons.comparison import Comparison
 from registry.delivery.document import extract_served_part
 from registry.delivery.overrides import apply_patch
 from registry.design.record import DesignRecord
 from registry.models import Release
+from registry.services.live.plans.plan import Plan
+from registry.services.live.plans.state import (
+    Action,
+    EnvironmentState,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +41,26 @@ def compare_releases(old: Release | None, new: Release) -> Difference:
     return Difference(Comparison(before, after), forced)
 
 
+def compare_plan(plan: Plan) -> Difference:
+    """Compare what is served before and after a step. If it stops a rollout, that is for the chosen instances."""
+    before, after = plan.before, plan.after
+    if before.rollout and plan.step.action == Action.ROLL_BACK_ROLLOUT:
+        before = replace(before, revision=before.rollout.revision)
+    if plan.objection:
+        after = replace(after, revision=plan.revision, override=None, patch=None)
+    return compare_releases(_to_release(before) if before.revision else None, _to_release(after))
+
+
+def _to_release(current: EnvironmentState) -> Release:
+    assert current.revision is not None
+    return Release(
+        environment=current.environment,
+        revision=current.revision,
+        override=current.override,
+        override_patch=current.patch,
+    )
+
+
 def build_sides(
     old: Release | None, new: Release
 ) -> tuple[DesignRecord | None, DesignRecord, tuple[ForcedBreaker, ...]]:
@@ -52,7 +77,7 @@ def build_served_record(release: Release) -> tuple[DesignRecord, dict[str, str]]
     breakers.
     """
     record, forced = release.revision.record, {}
-    if release.override:
-        overlay = apply_patch(record, release.environment.slug, release.override.patch)
+    if release.patch:
+        overlay = apply_patch(record, release.environment.slug, release.patch)
         record, forced = overlay.record, overlay.forced
     return extract_served_part(record, release.environment.slug), forced

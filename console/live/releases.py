@@ -16,23 +16,29 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from console.comparisons.comparison_page import render_comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.forms.action_forms import NumberField, ReasonForm, TextField
+from console.forms.action_forms import ReasonForm, TextField
 from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.lists.listings import clean_param
-from console.live.release_comparison import Difference, build_sides, compare_releases
+from console.live.release_comparison import Difference, build_sides, compare_plan
 from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.history import load_around
-from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
+from registry.services.live import release_checks, releases, rollouts, schedules
+from registry.services.live.plans.loading import load_state, make_plans
+from registry.services.live.plans.state import (
+    Action,
+    RolloutOptions,
+    Step,
+)
 from registry.services.withholding import guards
 from registry.support.errors import DomainError, Invalid
 
-PLAN_FIELDS = (
+ROLLOUT_FIELDS = (
     ("percent", "Share of instances, in percent", "Rounded up to whole instances."),
     ("minutes", "Minutes to watch", "After that, all instances get the version."),
     (
@@ -44,14 +50,17 @@ PLAN_FIELDS = (
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])
 
 
-class SeenReleaseForm(ReasonForm):
-    seen = NumberField()
+class RollBackForm(ReasonForm):
+    plan = TextField()
 
 
-class ReleaseForm(SeenReleaseForm):
+class ReleaseForm(ReasonForm):
     version = TextField()
     """The form names its version, because another one may be approved or promoted while the page is open."""
     when = TextField()
+    plan_now = TextField()
+    plan_later = TextField()
+    plan_gradually = TextField()
     due_at = TextField()
     percent = TextField(default=None)
     minutes = TextField(default=None)
@@ -65,9 +74,12 @@ class Candidate:
     integration: Integration
     environment: Environment
     revision: Revision
-    before: Release | None
     source: Release | None
     """What the environment that this one is promoted from serves."""
+
+    @property
+    def is_promotion(self) -> bool:
+        return self.source is not None and self.source.revision_id == self.revision.pk
 
 
 def diff(request: PageRequest, slug: str) -> HttpResponse:
@@ -119,10 +131,17 @@ def _release_action(action: Callable[[PageRequest, Candidate, FormData], HttpRes
 @_release_action
 def release_now(request: PageRequest, candidate: Candidate, typed: FormData) -> HttpResponse:
     by, revision, environment = get_user(request), candidate.revision, candidate.environment
-    if candidate.source and candidate.source.revision_id == revision.pk:
-        releases.promote(candidate.integration, environment, by=by, reason=typed["reason"], seen_release=typed["seen"])
+    if candidate.is_promotion:
+        releases.promote(
+            candidate.integration,
+            environment,
+            by=by,
+            reason=typed["reason"],
+            revision=revision,
+            seen_plan=typed["plan_now"],
+        )
     else:
-        releases.publish(revision, environment, by=by, reason=typed["reason"], seen_release=typed["seen"])
+        releases.publish(revision, environment, by=by, reason=typed["reason"], seen_plan=typed["plan_now"])
     messages.success(request, f"{revision.version} is live in {environment.name}.")
     return subject.redirect_to_live(candidate.integration, environment)
 
@@ -132,18 +151,23 @@ def schedule(request: PageRequest, candidate: Candidate, typed: FormData) -> Htt
     by, revision, environment = get_user(request), candidate.revision, candidate.environment
     due_at = _parse_due_at(typed["due_at"])
     scheduled = schedules.schedule(
-        revision, environment, due_at=due_at, by=by, reason=typed["reason"], seen_release=typed["seen"]
+        revision, environment, due_at=due_at, by=by, reason=typed["reason"], seen_plan=typed["plan_later"]
     )
-    message = f"{revision.version} goes live in {environment.name} on {scheduled.due_at:%d %B %Y, %H:%M} UTC."
+    message = f"{revision.version} is scheduled in {environment.name} for {scheduled.due_at:%d %B %Y, %H:%M} UTC."
     messages.success(request, message)
     return subject.redirect_to_live(candidate.integration, environment)
 
 
 @_release_action
 def start_rollout(request: PageRequest, candidate: Candidate, typed: FormData) -> HttpResponse:
-    by, plan = get_user(request), _parse_plan(typed)
+    by, options = get_user(request), _parse_options(typed)
     started = rollouts.start(
-        candidate.revision, candidate.environment, plan, by=by, reason=typed["reason"], seen_release=typed["seen"]
+        candidate.revision,
+        candidate.environment,
+        options,
+        by=by,
+        reason=typed["reason"],
+        seen_plan=typed["plan_gradually"],
     )
     return redirect("rollout", candidate.integration.slug, started.pk)
 
@@ -152,7 +176,6 @@ def _load_candidate(request: PageRequest, slug: str) -> Candidate:
     integration = subject.find(slug)
     environment = _get_environment(request.GET.get("environment", ""))
     permissions.require_releaser(get_user(request))
-    before = releases.get_in_force(integration, environment)
     source = None
     if environment.promoted_from:
         source = releases.get_in_force(integration, environment.promoted_from)
@@ -161,35 +184,50 @@ def _load_candidate(request: PageRequest, slug: str) -> Candidate:
         revision = subject.get_revision(integration, version)
     if revision is None:
         raise Http404("This integration has no version that can be released there.")
-    return Candidate(integration=integration, environment=environment, revision=revision, before=before, source=source)
+    return Candidate(integration=integration, environment=environment, revision=revision, source=source)
 
 
 def _render_release_page(
     request: PageRequest, candidate: Candidate, refusal: DomainError | None = None
 ) -> HttpResponse:
     by, integration, environment = get_user(request), candidate.integration, candidate.environment
-    before, revision = candidate.before, candidate.revision
+    revision = candidate.revision
     typed = {name: text for name, text in ReleaseForm.read(request).items() if text is not None}
     problems: list[Problem] = []
     status = HTTPStatus.OK
     if refusal:
         problems, status = list_problems(refusal), get_status(refusal)
-    planned_release = _plan_release(before, environment, revision)
-    is_served = before is not None and before.revision_id == revision.pk
-    earlier_roll_backs = roll_backs.list_roll_backs(before, revision.record) if before and not is_served else []
+    state = load_state(integration)
+    steps = (
+        Step(
+            action=Action.PROMOTE if candidate.is_promotion else Action.PUBLISH,
+            environment=environment,
+            revision=revision,
+        ),
+        Step(action=Action.SCHEDULE, environment=environment, revision=revision),
+        rollouts.build_start(state, revision, environment, RolloutOptions()),
+    )
+    plan, later, gradually = make_plans([(state, step) for step in steps])
+    is_served = plan.before.revision == revision
+    checks = [] if is_served else release_checks.check_plan(plan, is_strict=True)
     context = subject.build_head_context(integration, by=by, tab="live") | {
-        "undone_roll_backs": [roll_back for roll_back in earlier_roll_backs if roll_back.repeated],
         "environment": environment,
         "source": candidate.source,
-        "before": before,
+        "is_promotion": candidate.is_promotion,
+        "served": plan.before.revision,
         "revision": revision,
         "is_served": is_served,
+        "plan": plan,
+        "plans": [("now", "", plan), ("later", "At a set time", later), ("gradually", "Gradually", gradually)],
         "problems": {problem.path: problem for problem in problems},
         "posted": typed,
-        "plan": [(name, *texts, typed.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS],
+        "rollout_fields": [
+            (name, *texts, typed.get(name, getattr(RolloutOptions(), name))) for name, *texts in ROLLOUT_FIELDS
+        ],
         "warnings": release_checks.list_release_warnings(revision, environment),
-        "checks": [] if is_served else release_checks.check_release(integration, revision, environment),
-        **_build_diff_context(compare_releases(before, planned_release)),
+        "checks": [check for check in checks if check.state != "not_checked"],
+        "unchecked": [check for check in checks if check.state == "not_checked"],
+        **_build_diff_context(compare_plan(plan)),
     }
     return render(request, "console/live/release.html", context, status=status)
 
@@ -204,30 +242,34 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     problem = None
     status = HTTPStatus.OK
     permissions.require_releaser(by)
-    before = releases.get_in_force(integration, environment)
-    assert before is not None
-    typed = SeenReleaseForm.read(request)
+    state = load_state(integration)
+    current = state.environments[environment.pk]
+    rollout = current.rollout if current.revision == target.revision else None
+    typed = RollBackForm.read(request)
     if request.method == "POST":
         try:
-            new_release = releases.roll_back(target, by=by, reason=typed["reason"], seen_release=typed["seen"])
+            if rollout:
+                rollouts.roll_back(rollout, by=by, note=typed["reason"], seen_plan=typed["plan"])
+            else:
+                releases.roll_back(target, by=by, reason=typed["reason"], seen_plan=typed["plan"])
         except DomainError as error:
             problem, status = error, get_status(error)
         else:
-            messages.success(request, f"{new_release.revision.version} is live again in {environment.name}.")
+            messages.success(request, f"{target.revision.version} is live again in {environment.name}.")
             warn_without_instances(request, integration, environment)
             return subject.redirect_to_live(integration, environment)
-    # An override would hide the values that it covers, which are usually those that are rolled back.
-    old, new = (_plan_release(None, environment, release.revision) for release in (before, target))
-    waiting = ScheduledRelease.objects.waiting().filter(integration=integration, environment=environment)
+    action = Action.ROLL_BACK_ROLLOUT if rollout else Action.ROLL_BACK
+    [plan] = make_plans([(state, Step(action=action, environment=environment, revision=target.revision))])
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "target": target,
         "withheld_warning": guards.has_withheld_text(target.revision) and guards.RELEASE_WARNING,
-        "before": before,
-        "scheduled": waiting.select_related("revision").first(),
+        "plan": plan,
+        "stops_rollout": rollout is not None,
+        "withdrawn": rollout.revision if rollout else current.revision,
         "reason": typed["reason"],
         "problem": problem,
-        **_build_diff_context(compare_releases(old, new)),
+        **_build_diff_context(compare_plan(plan)),
     }
     return render(request, "console/live/roll_back.html", context, status=status)
 
@@ -260,11 +302,6 @@ def cancel(request: PageRequest, slug: str, key: int) -> HttpResponse:
     return subject.redirect_to_live(scheduled.integration, scheduled.environment)
 
 
-def _plan_release(before: Release | None, environment: Environment, revision: Revision) -> Release:
-    """Return the release that would be created. An active override continues to apply to it."""
-    return Release(environment=environment, revision=revision, override=before.override if before else None)
-
-
 def _build_diff_context(changes: Difference) -> dict[str, Any]:
     return {"difference": changes, "comparison": changes.comparison}
 
@@ -283,10 +320,10 @@ def _get_release(integration: Integration, environment: Environment, text: str) 
     return numbered_release
 
 
-def _parse_plan(typed: FormData) -> rollouts.Plan:
-    """Read the plan of a rollout. A value that isn't a number is refused as out of range."""
+def _parse_options(typed: FormData) -> RolloutOptions:
+    """Read the options of a rollout. A value that isn't a number is refused as out of range."""
     values = {name: parse_number((typed[name] or "").strip()) for name in rollouts.RANGES}
-    return rollouts.Plan(**{name: -1 if value is None else value for name, value in values.items()})
+    return RolloutOptions(**{name: -1 if value is None else value for name, value in values.items()})
 
 
 def _parse_due_at(text: str) -> datetime:

@@ -10,7 +10,7 @@ from django_htmx.http import HttpResponseClientRefresh
 
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.forms.action_forms import NoteForm
+from console.forms.action_forms import NoteForm, TextField
 from console.integration import subject
 from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
@@ -18,7 +18,17 @@ from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Release, Rollout
 from registry.services.live import rollouts
+from registry.services.live.plans.loading import load_state, make_plans
+from registry.services.live.plans.state import (
+    Action,
+    Step,
+)
 from registry.support.errors import DomainError
+
+
+class EndForm(NoteForm):
+    stop_plan = TextField()
+    completion_plan = TextField()
 
 
 @require_safe
@@ -35,8 +45,9 @@ def rollout(request: PageRequest, slug: str, key: int) -> HttpResponse:
 @require_POST
 def complete(request: PageRequest, slug: str, key: int) -> HttpResponse:
     current_rollout = _get_rollout(slug, key)
+    typed = EndForm.read(request)
     try:
-        rollouts.complete(current_rollout, by=get_user(request), **NoteForm.read(request))
+        rollouts.complete(current_rollout, by=get_user(request), note=typed["note"], seen_plan=typed["completion_plan"])
     except DomainError as error:
         return _render_page(request, slug, current_rollout, error)
     return _confirm(request, slug, current_rollout, current_rollout.revision.version)
@@ -45,8 +56,9 @@ def complete(request: PageRequest, slug: str, key: int) -> HttpResponse:
 @require_POST
 def roll_back(request: PageRequest, slug: str, key: int) -> HttpResponse:
     current_rollout = _get_rollout(slug, key)
+    typed = EndForm.read(request)
     try:
-        rollouts.roll_back(current_rollout, by=get_user(request), **NoteForm.read(request))
+        rollouts.roll_back(current_rollout, by=get_user(request), note=typed["note"], seen_plan=typed["stop_plan"])
     except DomainError as error:
         return _render_page(request, slug, current_rollout, error)
     return _confirm(request, slug, current_rollout, current_rollout.release.revision.version)
@@ -81,4 +93,12 @@ def _render_page(
         "may_complete": permissions.may_release(by),
         "may_roll_back": permissions.may_stop_rollout(by),
     }
+    if current_rollout.is_running:
+        state, environment = load_state(current_rollout.integration), current_rollout.environment
+        steps = {
+            "stop_plan": Step(action=Action.ROLL_BACK_ROLLOUT, environment=environment),
+            "completion_plan": Step(action=Action.COMPLETE_ROLLOUT, environment=environment),
+            "due_plan": Step(action=Action.COMPLETE_ROLLOUT, environment=environment, is_automatic=True),
+        }
+        context |= zip(steps, make_plans([(state, step) for step in steps.values()]), strict=True)
     return render(request, "console/live/rollout.html", context, status=status)

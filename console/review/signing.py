@@ -23,6 +23,7 @@ from registry.models import Environment, Integration, PendingPromotion, Person, 
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
+from registry.services.live.plans.plan import StalePlan
 from registry.services.review import reviews
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
@@ -137,7 +138,7 @@ def _sign(
             resolve_own=resolve_own,
             carry_over=carried,
         )
-    except reviews.StaleForecast as error:
+    except StalePlan as error:
         return _render_page(
             request, integration, review, offer, carried=carried, resolve_own=resolve_own, error=error, status=409
         )

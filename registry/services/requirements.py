@@ -73,11 +73,8 @@ def _is_wording(base: Revision, draft: Revision, record: DesignRecord) -> bool:
     """Whether only wording changes, and the approval changes nothing in an environment that serves other settings."""
     if not is_wording_change(base.record, record) or _select_new_descriptions(base, draft).exists():
         return False
-    return not any(
-        forecast.changes or forecast.ends_rollout or forecast.ends_override or forecast.cancelled_schedule
-        for forecast in forecast_approval(draft.integration, record).environments
-        if forecast.is_released
-    )
+    plans = forecast_approval(draft.integration, record).plans
+    return not any((plan.is_behind and plan.changes) or plan.endings for plan in plans if plan.makes_release)
 
 
 def build_mode_requirement(mode: ReviewMode) -> dict[str, Any]:

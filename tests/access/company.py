@@ -70,6 +70,7 @@ QUERIES = {
     "/live/change/": "?environment=production",
     "/promote/": "?environment=production",
     "/roll-back/": "?environment=production",
+    "/release-plan": "?environment=production",
     "/can-release": "?environment=production",
     "/lists/integrations/labels/": "?act=tag&all=1",
 }

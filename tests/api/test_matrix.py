@@ -61,6 +61,7 @@ EXPECTED = {
     ("api-rollout-complete", "POST"):           (401, 401, 403, 403, 404, 404),
     ("api-rollout-roll-back", "POST"):          (401, 401, 403, 403, 404, 404),
     ("api-board", "GET"):                       (401, 401, 403, 403, 200, 200),
+    ("api-release-plan", "GET"):                (401, 401, 403, 403, 422, 422),  # names no environment
     ("api-can-release", "GET"):                 (401, 401, 403, 403, 422, 422),  # names no environment
     ("api-attachments", "POST"):                (401, 401, 403, 403, 403, 422),
     ("api-attachment", "GET"):                  (401, 401, 403, 403, 404, 404),

@@ -8,6 +8,7 @@ from django.utils import timezone
 from registry.models import ChangeSetStep, Environment, Person, Release, Review, SignOff
 from registry.services.change_sets import runs
 from registry.services.live import instances, rollouts
+from registry.services.live.plans.state import RolloutOptions
 from tests.change_sets import steps
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview, start
 from tests.change_sets.test_single_path import reword
@@ -85,7 +86,7 @@ def test_a_running_rollout_is_named_and_not_ticked(production, catalog, zoe):
             features=frozenset({"rollouts"}),
         )
     revision = Review.objects.filter(integration__slug="refunds").latest("pk").revision
-    rollouts.start(revision, production, rollouts.Plan(percent=50), by=zoe)
+    rollouts.start(revision, production, RolloutOptions(percent=50), by=zoe)
     page = open_page(zoe, PROMOTE)
-    assert "This ends a running rollout." in text(page)
+    assert "ends. All instances get" in text(page)
     assert len(list_boxes(page)) == 2

@@ -74,7 +74,7 @@ def test_nothing_is_signed_that_the_page_did_not_show(ann, zoe, oncall, mallory,
     assert "signed 0 of 1" in text(post(mallory, "sign/", {"chosen": [third]}))
     other_hash = second.replace(second.split(":")[2], "0" * 64)
     page = text(post(zoe, "sign/", {"chosen": [first, other_hash, third, "nonsense"]}))
-    assert "signed 1 of 3" in page and "An override stays in effect in Staging" in page
+    assert "signed 1 of 3" in page and "override in Staging stays until" in page
 
 
 def test_a_run_that_was_altered_in_the_database_signs_nothing(ann, zoe, mallory, monkeypatch):

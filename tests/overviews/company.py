@@ -15,6 +15,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.catalog import entries
 from registry.services.live import instances, releases, rollouts
+from registry.services.live.plans.state import RolloutOptions
 from registry.services.review import submitting
 from registry.support.errors import Conflict
 from tests import landscape
@@ -163,7 +164,7 @@ class Company:
         rollouts.start(
             Revision.objects.get(integration__slug=slug, state="approved"),
             self.production,
-            rollouts.Plan(),
+            RolloutOptions(),
             by=self.zoe,
         )
 

@@ -13,6 +13,7 @@ from sdk_contract.provider import Provider
 from registry.models import Environment, Person, Revision, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, releases, rollouts
+from registry.services.live.plans.state import RolloutOptions
 from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change
 from tests.sdk.languages import require_java, require_node
@@ -60,7 +61,7 @@ def test_services_follow_a_change_and_a_rollout_without_a_restart(demo: None, mo
     releases.publish(old, place, by=zoe)
     wait_for_instances(module_change, {old: 3})
 
-    rollouts.start(new, place, rollouts.Plan(percent=10), by=zoe)
+    rollouts.start(new, place, RolloutOptions(percent=10), by=zoe)
     wait_for_instances(module_change, {new: 1, old: 2})
     Rollout.objects.update(new_calls=100, new_errors=90, old_calls=100)
     lines = wait_for_instances(module_change, {old: 3})

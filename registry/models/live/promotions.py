@@ -23,6 +23,14 @@ class PendingPromotionQuerySet(models.QuerySet["PendingPromotion"]):
         )
         return promotions.exclude(integration__state=Integration.State.RETIRED).order_by("id")
 
+    def with_rollback_flag(self) -> Self:
+        """Add `had_rollback`: whether any environment serves an older version of the integration than it once did."""
+        periods = LivePeriod.objects.filter(integration=OuterRef("integration"))
+        older = periods.now().filter(
+            environment=OuterRef("environment"), revision__number__lt=OuterRef("revision__number")
+        )
+        return self.annotate(had_rollback=Exists(periods.exclude(ended_at=None).filter(Exists(older))))
+
 
 class PendingPromotion(models.Model):
     """An environment that an approval didn't reach."""

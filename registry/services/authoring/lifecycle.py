@@ -14,6 +14,7 @@ from registry.models import InstanceReport, Integration, Person
 from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.authoring import review_dates
+from registry.services.live import schedules
 from registry.services.notifications import integration_notices
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -184,6 +185,7 @@ def _lock_with_request(integration: Integration) -> Integration:
 def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str | bool) -> None:
     _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
     review_dates.update_due_date(integration)
+    schedules.refuse_impossible(integration)
     integration_notices.notify_state_changed(integration, "retired", reason, by=by)
 
 

@@ -1,35 +1,19 @@
 """Says what an approval does in the environments, in sentences that are equal for equal effects."""
 
-from registry.services.live.forecasts import EnvironmentForecast, Forecast
+from registry.services.live.forecasts import Forecast
+from registry.services.live.plans.notes import list_notes
 
 
 def describe_forecast(forecast: Forecast) -> list[str]:
-    sentences = []
-    for place in forecast.environments:
-        if place.contracts_without_address:
-            sentences.append(f"A contract has no URL in {place.environment.name}.")
-    for place in forecast.notable:
-        sentences += _describe_environment(place)
-    return sentences
-
-
-def _describe_environment(place: EnvironmentForecast) -> list[str]:
-    name = place.environment.name
-    sentences = []
-    if place.undoes_roll_back:
-        sentences.append(f"{name} stays rolled back, because this version has values that were rolled back there.")
-    elif place.release is None:
-        sentences.append(f"{name} serves nothing yet. The approval releases this version there.")
-    elif place.is_behind and place.is_released:
-        sentences.append(f"{name} serves the older version {place.release.revision.version}, and gets this one.")
-        for change in place.changes:
-            sentences.append(f"In {name}, {change.label}: {change.before_text} → {change.after_text}")
-    if place.ends_rollout:
-        sentences.append(f"The approval ends the running rollout in {name}.")
-    if place.cancelled_schedule:
-        sentences.append(f"The approval cancels a scheduled release in {name}.")
-    if place.override and place.ends_override:
-        sentences.append(f"The approval ends the override in {name}: {place.override.reason}")
-    elif place.override:
-        sentences.append(f"An override stays in effect in {name}: {place.override.reason}")
-    return sentences
+    sentences = [f"A contract has no URL in {environment.name}." for _, environment in forecast.missing_urls]
+    for plan in forecast.notable:
+        approval, *others = list_notes(plan)
+        is_catching_up = plan.is_behind and plan.makes_release
+        if approval.is_warning or is_catching_up:
+            sentences.append(str(approval))
+        for change in plan.changes if is_catching_up and plan.before.revision else ():
+            sentences.append(f"In {plan.environment.name}, {change.label}: {change.before_text} → {change.after_text}")
+        sentences += map(str, others)
+    if forecast.needs_confirmation:
+        sentences.append("The last signature confirms that on the record's own page.")
+    return list(dict.fromkeys(sentences))

@@ -2,31 +2,51 @@
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
 
 from django.db.models import OuterRef, Subquery
 
 from registry.access import permissions
-from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Environment, Person, Release, Review
+from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Environment, Person, Release, Review, Revision
 from registry.models.live.releases import ReleaseQuerySet
 from registry.services.change_sets import reading, runs
+from registry.services.live.plans.loading import load_states, make_plans
+from registry.services.live.plans.notes import Note, list_notes
+from registry.services.live.plans.plan import Plan, to_confirmed
+from registry.services.live.plans.state import Action, Step
 from registry.services.validation import clean_remark
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, NotAllowed
 
+OTHER_CHANGES = "These versions also differ in changes that are not part of this set."
 
-@dataclass(frozen=True, slots=True)
+
+@dataclass(frozen=True, kw_only=True)
 class Move:
     """What an environment serves of one record, and the release whose version it would get."""
 
     entry: ChangeSetEntry
     served: Release | None
     source: Release
-    caution: str
-    """What else happens. Such a record has to be chosen on purpose."""
+    plan: Plan
+    has_withheld_text: bool
 
     @property
-    def seen_release(self) -> int:
-        return self.served.number if self.served else 0
+    def has_other_changes(self) -> bool:
+        assert self.entry.review is not None
+        without_set = self.served if self.plan.step.action == Action.PROMOTE else self.source
+        return without_set is not None and without_set.revision_id != self.entry.review.revision.based_on_id
+
+    @cached_property
+    def notes(self) -> list[Note]:
+        """What else happens. In the console, such a record has to be chosen on purpose."""
+        notes = list_notes(self.plan)
+        if self.has_other_changes:
+            notes.append(Note(OTHER_CHANGES, is_warning=True))
+        if self.has_withheld_text:
+            notes.append(Note(guards.RELEASE_WARNING, is_warning=True))
+        return notes
 
 
 def select_releases(change_set: ChangeSet) -> ReleaseQuerySet:
@@ -44,58 +64,60 @@ def list_moves(change_set: ChangeSet, action: str, environment: Environment) -> 
         older = releases.filter(environment=environment, revision__number__lt=Subquery(own))
         candidates = older.order_by("integration_id", "-number").distinct("integration_id")
     sources = {release.integration_id: release for release in candidates}
-    withheld_ids = guards.find_affected_versions([source.revision_id for source in sources.values()])
-    moves = []
+    entries = []
     for entry in reading.list_entries(change_set):
         current, source = served.get(entry.integration_id), sources.get(entry.integration_id)
         if entry.review is None or entry.review.state != Review.State.APPROVED or source is None:
             continue
         revision = entry.review.revision
         is_served = current is not None and current.revision_id == revision.pk
-        if action == runs.Action.PROMOTE and source.revision_id == revision.pk and not is_served:
-            moves.append(Move(entry, current, source, _find_caution(current, current, revision.based_on_id)))
-        elif action == runs.Action.ROLL_BACK and is_served:
-            caution = _find_caution(current, source, revision.based_on_id)
-            if source.revision_id in withheld_ids:
-                caution = f"{caution} {guards.RELEASE_WARNING}".strip()
-            moves.append(Move(entry, current, source, caution))
-    return moves
+        is_promotable = source.revision_id == revision.pk and not is_served
+        if is_promotable if action == runs.Action.PROMOTE else is_served:
+            entries.append(entry)
+    revision_ids = [sources[entry.integration_id].revision_id for entry in entries]
+    withheld_ids = guards.find_affected_versions(revision_ids) if action == runs.Action.ROLL_BACK else set()
+    plans = _plan_moves(entries, revision_ids, action, environment)
+    return [
+        Move(
+            entry=entry,
+            served=served.get(entry.integration_id),
+            source=sources[entry.integration_id],
+            plan=plan,
+            has_withheld_text=key in withheld_ids,
+        )
+        for entry, key, plan in zip(entries, revision_ids, plans, strict=True)
+    ]
 
 
-def _find_caution(served: Release | None, without_set: Release | None, base_id: int | None) -> str:
-    if served is None or without_set is None:
-        return ""
-    if served.kind == Release.Kind.ROLLOUT:
-        return "This ends a running rollout."
-    if served.kind == Release.Kind.ROLLED_BACK:
-        return f"It was rolled back here: {served.reason}"
-    if served.override_id:
-        return "An override is in effect."
-    if without_set.revision_id != base_id:
-        return "These versions also differ in changes that are not part of this set."
-    return ""
+def _plan_moves(
+    entries: list[ChangeSetEntry], revision_ids: list[int], action: str, environment: Environment
+) -> list[Plan]:
+    revisions = Revision.objects.in_bulk(revision_ids)
+    step_action = Action.PROMOTE if action == runs.Action.PROMOTE else Action.ROLL_BACK
+    steps = [Step(action=step_action, environment=environment, revision=revisions[key]) for key in revision_ids]
+    return make_plans(list(zip(load_states([entry.integration for entry in entries]), steps, strict=True)))
 
 
 def move(
     change_set: ChangeSet,
     action: runs.Action,
     environment: Environment,
-    seen_releases: Mapping[int, int],
+    seen_plans: Mapping[int, str],
     *,
     reason: str,
     by: Person,
 ) -> ChangeSetRun:
-    """`seen_releases` has the number of the release that the user saw in force, for each chosen entry."""
+    """`seen_plans` has the digest of each chosen entry's plan. Choosing a record confirms its plan."""
     permissions.require_releaser(by)
     reason = clean_remark("reason", reason, required=action == runs.Action.ROLL_BACK)
     moves = {possible.entry.pk: possible for possible in list_moves(change_set, action, environment)}
-    if not seen_releases:
+    if not seen_plans:
         raise Conflict(f"No record is selected that can be {action.label} in {environment.name}.")
-    if not seen_releases.keys() <= moves.keys():
+    if not seen_plans.keys() <= moves.keys():
         raise Conflict(f"Not all of these records can be {action.label} now.", "Check what is served, and try again.")
-    arguments = {}
-    for key, number in seen_releases.items():
-        arguments[key] = {"reason": reason, "seen_release": number}
+    arguments: dict[int, dict[str, Any]] = {}
+    for key, digest in seen_plans.items():
+        arguments[key] = {"reason": reason, "seen_plan": to_confirmed(digest)}
         if action == runs.Action.PROMOTE:
             arguments[key]["environment"] = environment.pk
         else:

@@ -1,121 +1,80 @@
-"""Predicts what approving a record does in each environment. Signers see this, and the approval carries it out."""
+"""The plans of an approval, one for each environment. Signers see them, and the last signature carries them out."""
 
-import hashlib
-from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import Any
 
-from registry.delivery.differences import SettingChange, compare_settings
-from registry.delivery.document import compile_settings
-from registry.delivery.overrides import apply_override, apply_patch
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import HTTP
-from registry.design.record.documents import to_canonical_bytes
-from registry.design.record.findings import InvalidRecord
-from registry.models import Environment, Integration, Override, Release, ScheduledRelease
-from registry.services.live.roll_backs import RollBack, list_roll_backs
+from registry.models import Environment, Integration, Person, Release, Revision
+from registry.services.live.plans.applying import apply_plans
+from registry.services.live.plans.loading import load_states, make_plans
+from registry.services.live.plans.plan import Plan, StalePlan, compute_digest, require_as_seen
+from registry.services.live.plans.planning import plan_release
+from registry.services.live.plans.risks import list_standing_rollbacks
+from registry.services.live.plans.state import Action, Step
 
-
-@dataclass(slots=True)
-class EnvironmentForecast:
-    """What an approval does in one environment."""
-
-    environment: Environment
-    release: Release | None = None
-    """The release in force."""
-    is_behind: bool = False
-    """Whether the environment doesn't serve the version in force."""
-    changes: list[SettingChange] = field(default_factory=list)
-    """From the served version to the record, if the environment is behind."""
-    roll_backs: list[RollBack] = field(default_factory=list)
-    overridden: list[SettingChange] = field(default_factory=list)
-    """From the values of the active override to those of the record."""
-    ends_override: bool = False
-    cancelled_schedule: ScheduledRelease | None = None
-    contracts_without_address: list[str] = field(default_factory=list)
-    """The HTTP contracts of a first version that have no base URL here, if this is production."""
-
-    @property
-    def releases_on_approval(self) -> bool:
-        return self.environment.release_policy == Environment.ReleasePolicy.AT_ONCE
-
-    @property
-    def undoes_roll_back(self) -> bool:
-        return any(roll_back.repeated for roll_back in self.roll_backs)
-
-    @property
-    def is_held(self) -> bool:
-        """Whether the approval leaves out the environment, because the record has values that were rolled back."""
-        return self.releases_on_approval and self.undoes_roll_back
-
-    @property
-    def is_released(self) -> bool:
-        return self.releases_on_approval and not self.undoes_roll_back
-
-    @property
-    def override(self) -> Override | None:
-        return self.release.override if self.release else None
-
-    @property
-    def ends_rollout(self) -> bool:
-        return self.is_released and self.release is not None and self.release.kind == Release.Kind.ROLLOUT
-
-    @property
-    def is_notable(self) -> bool:
-        """Whether the changes since the version in force don't tell what happens here."""
-        return bool(self.is_behind or self.override or self.ends_rollout or self.cancelled_schedule)
-
-    @property
-    def rows(self) -> list[tuple[SettingChange, bool]]:
-        """The changes, each with whether its new value was rolled back. Those come first."""
-        repeated = [change for roll_back in self.roll_backs for change in roll_back.repeated]
-        repeated_values = {(change.path, change.after_text) for change in repeated}
-        rows = [(change, (change.path, change.after_text) in repeated_values) for change in self.changes]
-        return sorted(rows, key=lambda row: not row[1])
+NEXT_NUMBER = 2**31
+"""A record that isn't approved yet is newer than every version."""
 
 
 @dataclass(frozen=True, slots=True)
 class Forecast:
-    """What an approval does in all environments."""
-
-    environments: list[EnvironmentForecast]
+    plans: list[Plan]
 
     @property
-    def notable(self) -> list[EnvironmentForecast]:
-        return [forecast for forecast in self.environments if forecast.is_notable]
+    def notable(self) -> list[Plan]:
+        """Those for which the changes since the version in force don't tell what happens."""
+        return list(filter(_is_notable, self.plans))
 
     @property
     def released(self) -> list[Environment]:
-        return [forecast.environment for forecast in self.environments if forecast.is_released]
+        return [plan.environment for plan in self.plans if plan.makes_release]
 
     @property
     def held(self) -> list[Environment]:
-        return [forecast.environment for forecast in self.environments if forecast.is_held]
+        """The environments that are left out, because the record has values that were rolled back there."""
+        return [plan.environment for plan in self.plans if _is_on_approval(plan) and not plan.makes_release]
+
+    @property
+    def needs_confirmation(self) -> bool:
+        return any(plan.needs_confirmation for plan in self.plans)
+
+    @property
+    def lost_contracts(self) -> list[str]:
+        return sorted(set().union(*(plan.lost_contracts for plan in self.plans if plan.makes_release)))
+
+    @property
+    def missing_urls(self) -> list[tuple[str, Environment]]:
+        """The HTTP contracts of a first version that have no base URL in production."""
+        missing = []
+        for plan in self.plans:
+            if plan.revision and plan.environment.is_production and plan.state.integration.in_force_id is None:
+                for contract in plan.revision.record.contracts:
+                    slugs = {row.environment for row in contract.base_urls if row.url}
+                    if contract.protocol in HTTP and plan.environment.slug not in slugs:
+                        missing.append((contract.name or "without a name", plan.environment))
+        return missing
 
     @property
     def summary(self) -> dict[str, Any]:
         """What the approval depends on besides the version in force, by environment. It is stored with a signature."""
-        return {
-            forecast.environment.slug: _summarize(forecast)
-            for forecast in self.notable
-            if forecast.releases_on_approval
-        }
+        return {plan.environment.slug: _summarize(plan) for plan in self.notable if _is_on_approval(plan)}
 
     @property
     def digest(self) -> str:
-        """Identifies the summary in a form. Empty if there is nothing to tell."""
-        summary = self.summary
-        return hashlib.sha256(to_canonical_bytes(summary)).hexdigest() if summary else ""
+        return compute_digest({"plans": sorted(plan.digest for plan in self.plans if _is_on_approval(plan))})
 
+    def require_as_seen(self, seen_forecast: str | None, *, is_last: bool) -> None:
+        if seen_forecast == "" and self.summary:
+            raise StalePlan("The page didn't show what this does in each environment.", "Check it, and sign again.")
+        require_as_seen(seen_forecast, self.digest, needs_confirmation=is_last and self.needs_confirmation)
 
-def _list_without_address(record: DesignRecord, environment: Environment) -> list[str]:
-    return [
-        contract.name or "without a name"
-        for contract in record.contracts
-        if contract.protocol in HTTP
-        and environment.slug not in {row.environment for row in contract.base_urls if row.url}
-    ]
+    def apply(self, revision: Revision, *, by: Person, at: datetime) -> list[Release]:
+        """Release the record, which has just got its version number."""
+        steps = [(plan.state, replace(plan.step, revision=revision)) for plan in self.plans if plan.makes_release]
+        return apply_plans([plan_release(state, step, at) for state, step in steps], by=by)
 
 
 def forecast_approval(integration: Integration, record: DesignRecord) -> Forecast:
@@ -124,83 +83,36 @@ def forecast_approval(integration: Integration, record: DesignRecord) -> Forecas
 
 
 def forecast_approvals(changes: Sequence[tuple[Integration, DesignRecord]]) -> list[Forecast]:
-    environments = list(Environment.objects.all())
-    keys = [integration.pk for integration, _ in changes if integration.in_force_id]
-    releases: defaultdict[int, dict[int, Release]] = defaultdict(dict)
-    in_force = Release.objects.filter(integration__in=keys).in_force().defer("body")
-    for release in in_force.select_related("revision", "environment", "override"):
-        releases[release.integration_id][release.environment_id] = release
-    schedules: defaultdict[int, dict[int, ScheduledRelease]] = defaultdict(dict)
-    waiting = ScheduledRelease.objects.waiting().filter(integration__in=keys).defer("revision__document")
-    for schedule in waiting.select_related("revision"):
-        schedules[schedule.integration_id][schedule.environment_id] = schedule
-    return [
-        _forecast(integration, record, environments, releases[integration.pk], schedules[integration.pk])
-        for integration, record in changes
-    ]
+    states = load_states([integration for integration, _ in changes])
+    steps = []
+    for state, (_, record) in zip(states, changes, strict=True):
+        revision = Revision(number=NEXT_NUMBER)
+        revision.record = record
+        for current in state.environments.values():
+            steps.append((state, Step(action=Action.APPROVE, environment=current.environment, revision=revision)))
+    plans = iter(make_plans(steps))
+    return [Forecast([next(plans) for _ in state.environments]) for state in states]
 
 
-def _forecast(
-    integration: Integration,
-    record: DesignRecord,
-    environments: list[Environment],
-    releases: dict[int, Release],
-    schedules: dict[int, ScheduledRelease],
-) -> Forecast:
-    forecasts = [EnvironmentForecast(environment) for environment in environments]
-    if integration.in_force_id is None:
-        for forecast in forecasts:
-            if forecast.environment.is_production:
-                forecast.contracts_without_address = _list_without_address(record, forecast.environment)
-        return Forecast(forecasts)
-    for forecast in forecasts:
-        forecast.release = releases.get(forecast.environment.pk)
-        _compare_versions(forecast, record, integration.in_force_id)
-        _compare_override(forecast, record)
-        if forecast.is_released:
-            forecast.cancelled_schedule = schedules.get(forecast.environment.pk)
-    return Forecast(forecasts)
+def _is_on_approval(plan: Plan) -> bool:
+    return plan.environment.release_policy == Environment.ReleasePolicy.AT_ONCE
 
 
-def _compare_versions(forecast: EnvironmentForecast, record: DesignRecord, in_force_id: int) -> None:
-    release = forecast.release
-    slug = forecast.environment.slug
-    forecast.is_behind = release.revision_id != in_force_id if release else forecast.releases_on_approval
-    if not forecast.is_behind:
-        return
-    served_record = release.revision.record if release else DesignRecord()
-    forecast.changes = compare_settings(compile_settings(served_record, slug), compile_settings(record, slug))
-    if release:
-        forecast.roll_backs = list_roll_backs(release, record)
+def _is_notable(plan: Plan) -> bool:
+    before = plan.before
+    has_losses = plan.lost_contracts or plan.excluded_instances
+    return bool(plan.is_behind or before.override or before.rollout or before.schedule or has_losses)
 
 
-def _compare_override(forecast: EnvironmentForecast, record: DesignRecord) -> None:
-    release = forecast.release
-    override = forecast.override
-    slug = forecast.environment.slug
-    if release is None or override is None:
-        return
-    served = apply_patch(release.revision.record, slug, override.patch)
-    served_settings = compile_settings(served.record, slug, forced=served.forced)
-    design_settings = compile_settings(release.revision.record, slug)
-    overridden_paths = {change.path for change in compare_settings(design_settings, served_settings)}
-    changes = compare_settings(served_settings, compile_settings(record, slug))
-    forecast.overridden = [change for change in changes if change.path in overridden_paths]
-    try:
-        apply_override(record, slug, override.patch)
-    except InvalidRecord:
-        forecast.ends_override = forecast.is_released
-
-
-def _summarize(forecast: EnvironmentForecast) -> dict[str, Any]:
-    release = forecast.release
-    override = forecast.override
-    schedule = forecast.cancelled_schedule
-    return {
-        "version": release.revision.version if release else "",
-        "is_held": forecast.is_held,
-        "rolled_back": [roll_back.withdrawn.version for roll_back in forecast.roll_backs],
-        "override": override.pk if override else None,
-        "ends_rollout": forecast.ends_rollout,
-        "cancelled_schedule": schedule.pk if schedule else None,
+def _summarize(plan: Plan) -> dict[str, Any]:
+    before = plan.before
+    ended = {ending.kind: ending.work.pk for ending in plan.endings}
+    summary = {
+        "version": before.revision.version if before.revision else "",
+        "is_held": not plan.makes_release,
+        "rolled_back": [rollback.withdrawn.version for rollback in list_standing_rollbacks(before)],
+        "override": before.override.pk if before.override else None,
+        "ends_rollout": "rollout" in ended,
+        "cancelled_schedule": ended.get("schedule"),
     }
+    return summary | {"lost_contracts": list(plan.lost_contracts)} if plan.lost_contracts else summary

@@ -1,6 +1,14 @@
 """Keeps the list of approved versions that wait for someone to release them."""
 
+from collections.abc import Collection
+
 from registry.models import Environment, LivePeriod, PendingPromotion, Revision
+from registry.services.live.plans.loading import load_states, make_plans
+from registry.services.live.plans.risks import UndoneRollback
+from registry.services.live.plans.state import (
+    Action,
+    Step,
+)
 
 
 def request(revision: Revision) -> None:
@@ -14,3 +22,16 @@ def request(revision: Revision) -> None:
         PendingPromotion(integration_id=revision.integration_id, environment=environment, revision=revision)
         for environment in environments
     )
+
+
+def find_undone_rollbacks(keys: Collection[int]) -> dict[int, list[UndoneRollback]]:
+    """Return the rollbacks that each of these pending promotions would undo."""
+    if not keys:
+        return {}
+    pending = list(
+        PendingPromotion.objects.filter(pk__in=keys).select_related("integration", "environment", "revision")
+    )
+    states = load_states([promotion.integration for promotion in pending])
+    steps = [Step(action=Action.PUBLISH, environment=row.environment, revision=row.revision) for row in pending]
+    plans = make_plans(list(zip(states, steps, strict=True)))
+    return {promotion.pk: plan.undone_rollbacks for promotion, plan in zip(pending, plans, strict=True)}

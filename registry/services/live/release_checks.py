@@ -8,6 +8,7 @@ from typing import Literal
 from django.db.models import Q, QuerySet, Sum
 from django.utils import timezone
 
+from registry.design.quantities.plurals import join_words
 from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
@@ -19,7 +20,6 @@ from registry.models import (
     InstanceReport,
     Integration,
     Observation,
-    Override,
     Review,
     Revision,
     ScenarioResult,
@@ -30,6 +30,10 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, pact_status, releases
+from registry.services.live.plans import notes, obstacles, risks
+from registry.services.live.plans.loading import load_plan
+from registry.services.live.plans.plan import Plan
+from registry.services.live.plans.state import Action, Step
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 
@@ -54,24 +58,37 @@ def is_possible(checks: list[Check]) -> bool:
 
 
 def check_release(integration: Integration, revision: Revision, environment: Environment) -> list[Check]:
-    """Check whether a version can be released in an environment."""
+    return check_plan(plan_publishing(integration, revision, environment))
+
+
+def plan_publishing(integration: Integration, revision: Revision, environment: Environment) -> Plan:
+    return load_plan(integration, Step(action=Action.PUBLISH, environment=environment, revision=revision))
+
+
+def check_plan(plan: Plan, *, is_strict: bool = False) -> list[Check]:
+    """Check whether a version can be released. Programs have to ask for the strict checks, which came later."""
+    integration, revision, environment = plan.state.integration, plan.revision, plan.environment
+    assert revision is not None
     checks = [
         _check_requirement(
             "approval",
-            lambda: releases.require_releasable(integration, revision),
+            lambda: obstacles.require_releasable(integration, revision),
             f"Version {revision.version} is approved.",
         )
     ]
-    source = environment.promoted_from
-    if source is not None:
+    if previous := plan.state.get_source(environment):
+        source = previous.environment
         checks += [
             _check_requirement(
                 "promotion",
-                lambda: releases.require_served_before(revision, environment),
+                lambda: obstacles.require_served_before(plan.state, revision, environment),
                 f"Version {revision.version} was served in {source.name}.",
             ),
             _check_instances(integration, revision, source),
         ]
+    if is_strict and plan.undone_rollbacks:
+        # Having been served there doesn't speak for a version that was rolled back.
+        checks = [check for check in checks if (check.name, check.state) != ("promotion", "passed")]
     health = Health.load(integration, environment, counts_idle_breakers=True)
     return [
         *checks,
@@ -81,7 +98,8 @@ def check_release(integration: Integration, revision: Revision, environment: Env
         _check_alerts(integration, environment),
         _check_synthetic_checks(integration, environment),
         _check_dead_letters(integration, environment),
-        _check_override(integration, environment),
+        _check_override(plan, is_strict=is_strict),
+        *([_check_rollbacks(plan), _check_contracts(plan)] if is_strict else []),
     ]
 
 
@@ -89,7 +107,7 @@ def check_retirement(integration: Integration) -> list[Check]:
     """Check whether an integration can be retired."""
     return [
         _check_requirement(
-            "state", lambda: releases.require_not_retired(integration), f"{integration.name} is not retired yet."
+            "state", lambda: obstacles.require_not_retired(integration), f"{integration.name} is not retired yet."
         ),
         _check_review(integration),
         _check_use(integration),
@@ -248,13 +266,35 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
     return Check("dead_letters", "passed", f"No messages failed in {environment.name} in the last two hours.")
 
 
-def _check_override(integration: Integration, environment: Environment) -> Check:
-    running = Override.objects.running().filter(integration=integration, environment=environment)
-    override = running.select_related("begun_by").first()
+def _check_override(plan: Plan, *, is_strict: bool) -> Check:
+    override, name = plan.before.override, plan.environment.name
     if override is None:
-        return Check("override", "passed", f"No override is active in {environment.name}.")
-    text = f"{override.begun_by.name} overrides {environment.name} until {override.expires_at:%d %B, %H:%M} UTC."
-    return Check("override", "failed", text, "End the override, or wait until it ends.")
+        return Check("override", "passed", f"No override is active in {name}.")
+    text = f"{override.begun_by.name} overrides {name} until {override.expires_at:%d %B, %H:%M} UTC."
+    if plan.after.override or plan.overridden:
+        return Check("override", "failed", text, "End the override, or wait until it ends.")
+    if is_strict:
+        return Check("override", "passed", f"This version makes the override in {name} permanent.")
+    return Check("override", "failed", text, "This version has its values, and ends it. The strict check accepts that.")
+
+
+def _check_rollbacks(plan: Plan) -> Check:
+    if plan.undone_rollbacks:
+        text = " ".join(f"{undone}." for undone in plan.undone_rollbacks)
+        return Check("rollbacks", "failed", text, "Release a version without its values.")
+    return Check("rollbacks", "passed", "This undoes no rollback.")
+
+
+def _check_contracts(plan: Plan) -> Check:
+    if text := " ".join(note.headline for note in notes.describe_losses(plan)):
+        return Check("contracts", "failed", text, "Keep it until no service uses it.")
+    contracts, _ = risks.find_dropped_names(plan.before, plan.revision) if plan.revision else (set(), set())
+    if contracts and not plan.before.callers:
+        text = (
+            f"No instance reports in {plan.environment.name}, so {join_words(sorted(contracts))} may still be in use."
+        )
+        return Check("contracts", "not_checked", text)
+    return Check("contracts", "passed", "This drops no contract that a reporting instance uses.")
 
 
 def _check_review(integration: Integration) -> Check:

@@ -5,7 +5,7 @@ from datetime import timedelta
 from itertools import chain
 
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import Q, Subquery
 from django.utils import timezone
 
 from registry.formats.monitoring import Subject
@@ -15,8 +15,9 @@ from registry.models import Alert, Release
 from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.services import locks
-from registry.services.live import releases
-from registry.support.errors import DomainError
+from registry.services.live.plans.applying import apply_plans
+from registry.services.live.plans.loading import load_plan
+from registry.services.live.plans.state import Action, Step
 from registry.telemetry.current import SDK
 
 SUSPICION_WINDOW = timedelta(minutes=30)
@@ -44,19 +45,39 @@ class Suspicion:
 
 
 def find_suspicion(alert: Alert) -> Suspicion | None:
-    """Return the release in force if the trouble began soon after it and an older version preceded it."""
+    """Return the last change of version if the trouble began soon after it and an older version preceded it."""
     if alert.environment is None:
         return None
-    release = releases.get_in_force(alert.integration, alert.environment)
-    if release is None or release.kind not in VERSION_CHANGING_KINDS or not _is_soon(alert, release):
+    releases = Release.objects.filter(integration=alert.integration, environment=alert.environment)
+    releases = releases.select_related("revision", "environment").defer("body").order_by("-number")
+    before = releases.exclude(revision=Subquery(releases.values("revision")[:1])).first()
+    if before is None:
         return None
-    earlier = Release.objects.filter(integration=alert.integration, environment=alert.environment)
-    others = earlier.filter(number__lt=release.number).exclude(revision=release.revision_id)
-    before = others.select_related("revision", "environment").defer("body").order_by("-number").first()
+    since = list(releases.filter(number__gt=before.number).defer("revision__document").reverse())
+    release = since[0]
+    if release.kind not in VERSION_CHANGING_KINDS or not _is_soon(alert, release):
+        return None
+    # A rollout of a further version answers for its own alerts.
+    if since[-1].kind == Release.Kind.ROLLOUT or any(later.kind == Release.Kind.ROLLED_BACK for later in since):
+        return None
     # Returning to a newer version would undo someone's roll-back.
-    if before is None or before.revision.number > release.revision.number or had_trouble_before(release):
+    if before.revision.number > release.revision.number or had_trouble_before(release):
         return None
-    return Suspicion(release, before)
+    return None if _follows_forced_breaker(alert, release) else Suspicion(release, before)
+
+
+def _follows_forced_breaker(alert: Alert, release: Release) -> bool:
+    """Return whether a breaker that was forced open rejected the calls that the alert is about."""
+    counted_since = alert.started_at - _find_delays(release).get(alert.name, timedelta()) - MIN_CALM_PERIOD
+    releases = Release.objects.filter(integration=release.integration_id, environment=release.environment_id)
+    earlier = releases.filter(released_at__lte=alert.started_at).select_related("override").defer("body")
+    for served in earlier.order_by("-number"):
+        contracts = served.patch["contracts"].values() if served.patch else ()
+        if any(parts.get("circuit_breaker", {}).get("forced") == "open" for parts in contracts):
+            return True
+        if served.released_at < counted_since:
+            break
+    return False
 
 
 def had_trouble_before(release: Release) -> bool:
@@ -115,10 +136,7 @@ def roll_back(alert: Alert) -> Release | None:
     """Roll back the release that a critical alert followed, if its design record asks for it and it is recent."""
     if alert.severity != CRITICAL or alert.ended_at is not None or alert.environment is None:
         return None
-    try:
-        return _roll_back(alert)
-    except DomainError:
-        return None  # for example because the integration is retired
+    return _roll_back(alert)
 
 
 @transaction.atomic
@@ -129,16 +147,20 @@ def _roll_back(alert: Alert) -> Release | None:
         return None
     if timezone.now() - suspicion.release.released_at > SUSPICION_WINDOW:
         return None
-    releases.require_not_retired(alert.integration)
-    by = suspicion.release.released_by
     reason = (
         f"{alert.name} started {suspicion.count_minutes_until(alert)} minutes after release {suspicion.release.number}."
     )[:500]
-    revision = suspicion.before.revision
-    revision.integration = alert.integration
-    return releases.return_to(
-        revision, suspicion.release.environment, suspicion.release, by=by, reason=reason, alert=alert.name
+    before = suspicion.before
+    step = Step(
+        action=Action.ROLL_BACK,
+        environment=before.environment,
+        revision=before.revision,
+        reason=reason,
+        alert=alert.name,
+        is_automatic=True,
     )
+    plan = load_plan(alert.integration, step)
+    return None if plan.objection else apply_plans([plan], by=suspicion.release.released_by)[0]
 
 
 def _is_soon(alert: Alert, release: Release) -> bool:

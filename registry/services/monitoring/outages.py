@@ -78,6 +78,12 @@ class Caller:
         """An SDK doesn't say which timeout a call hit, so one is only named if all that may have applied agree."""
         if self.is_forced_open and self.reading.open_breakers:
             return "An override holds the breaker open."
+        if (
+            self.release
+            and self.reading.source == SDK
+            and self.reading.contract not in self.release.settings["contracts"]
+        ):
+            return f"The served version has no contract {self.reading.contract}, but the service calls it."
         current_cause = self.reading.describe_cause(_read_timeouts_ms(self.settings))
         if self.reading.source != SDK:
             return current_cause
@@ -351,6 +357,8 @@ def _consider_changes(outage: Outage, releases: list[Release]) -> None:
             continue
         if outage.change is None or outage.change.released_at < release.released_at:
             outage.change = release
-            is_new_version = index == 0 and releases[1].revision.number < release.revision.number
-            outage.earlier_release = releases[1] if is_new_version else None
+            earlier = releases[index + 1]
+            is_served = all(later.revision_id == release.revision_id for later in releases[:index])
+            is_new_version = is_served and earlier.revision.number < release.revision.number
+            outage.earlier_release = earlier if is_new_version else None
         return

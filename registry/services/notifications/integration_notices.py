@@ -23,11 +23,11 @@ from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 
-def notify_rolled_back(release: Release, before: Release, *, is_automatic: bool = False) -> None:
+def notify_rolled_back(release: Release, withdrawn: Revision, *, is_automatic: bool = False) -> None:
     """Notify all users responsible for the integration that an environment serves an older version again."""
     integration = release.integration
     environment = release.environment.name
-    old_version, new_version = before.revision.version, release.revision.version
+    old_version, new_version = withdrawn.version, release.revision.version
     by = release.released_by
     actor_name = by.name
     people = find_responsible_people(integration) - {by}

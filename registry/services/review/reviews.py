@@ -16,7 +16,6 @@ from registry.models import (
     Delegation,
     Integration,
     Person,
-    Release,
     Review,
     Revision,
     Role,
@@ -32,7 +31,7 @@ from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.authoring import descriptions, review_dates, revisions, verdicts
 from registry.services.authoring.revisions import format_subject
-from registry.services.live import promotions, releases, schedules
+from registry.services.live import promotions
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
@@ -54,10 +53,6 @@ RESTARTED_FIELDS = (
 
 class UnresolvedThreads(Conflict):
     """The last signature has to wait for open threads."""
-
-
-class StaleForecast(Conflict):
-    """The signature would do something else in an environment than its signer saw."""
 
 
 def sign(
@@ -249,10 +244,8 @@ def sign_confirmed(
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
     forecast = forecast_approval(integration, review.record)
-    if seen_forecast not in (None, forecast.digest):
-        raise StaleForecast(
-            "A release or an override has changed since you opened the page.", "Check it below, then sign again."
-        )
+    missing = sum(review.count_missing_signatures().values()) - len(offer.parts)
+    forecast.require_as_seen(seen_forecast, is_last=not missing)
     if resolve_own:
         for thread in threads.select_own_open(revision.pk, by):
             threads.resolve(thread, by=by)
@@ -266,7 +259,6 @@ def sign_confirmed(
         _build_sign_off(review, part, displayed_page, by=by, proof=proof, at=now, carry_over=carry_over)
         for part in offer.parts
     ]
-    missing = sum(review.count_missing_signatures().values()) - len(sign_offs)
     if not missing:
         _require_threads_resolved(review)
     sign_off = SignOff.objects.bulk_create(sign_offs)[0]
@@ -342,10 +334,8 @@ def _approve(
         integration.state = Integration.State.ACTIVE
     integration.save(update_fields=("in_force", "state", "updated_at"))
     review_dates.update_due_date(integration)
-    environments = forecast.released
-    new_releases = releases.issue(revision, environments, kind=Release.Kind.APPROVAL, by=by, at=at)
+    new_releases = forecast.apply(revision, by=by, at=at)
     promotions.request(revision)
-    schedules.cancel_older(revision, environments, by=by, at=at)
     return {
         "before": before,
         "after": {"state": str(integration.state), "version": revision.version, "reviewed_as": review.version},

@@ -161,10 +161,10 @@ def test_an_approver_publishes_in_an_environment_added_after_the_approval(
     release = f"{reverse('release', args=[approved.slug])}?environment=canary"
     client.force_login(ann)
     assert "Publish 1.0" not in client.get(live).content.decode()
-    assert client.post(release, {"seen": "0"}).status_code == 403
+    assert client.post(release).status_code == 403
     client.force_login(zoe)
     assert "Publish 1.0…" in client.get(live).content.decode()
-    assert client.post(release, {"seen": "0"})["Location"] == live
+    assert client.post(release)["Location"] == live
     released = Release.objects.get(environment__slug="canary")
     assert (released.number, released.revision, released.released_by) == (1, approved.in_force, zoe)
     assert "Publish 1.0" not in client.get(live).content.decode()
@@ -175,7 +175,7 @@ def test_invalid_release_requests_publish_nothing(client: Client, approved: Inte
     release = reverse("release", args=[approved.slug])
     for query in ("", "?environment=%00", "?environment=staging&version=9.9", "?environment=staging&version=x"):
         assert client.post(release + query).status_code == 404
-    assert client.post(f"{release}?environment=staging", {"seen": "7"}).status_code == 409
+    assert client.post(f"{release}?environment=staging", {"plan_now": "outdated"}).status_code == 409
     assert Release.objects.count() == 3
 
 

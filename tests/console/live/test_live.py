@@ -155,8 +155,8 @@ def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, o
     patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
     overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
     page = text(browse(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
-    assert "Time limit for the whole call 9 s → 10 s" in page
-    assert "The values of the active override stay until it ends." in page
+    assert "Total timeout 8 s 10 s" in page
+    assert "override in Staging stays until" in page
 
 
 @pytest.mark.slow
@@ -168,7 +168,7 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
     page = client.get(address)
     assert "Time limit for the whole call 9 s → 10 s" in text(page)
     form_data = form(page, "roll-back")
-    assert form_data == {"seen": "2", "reason": ""}
+    assert form_data == {"plan": page.context["plan"].digest, "reason": ""}
     without_reason = client.post(address, form_data)
     assert (without_reason.status_code, "Is missing. Write a few words." in without_reason.content.decode()) == (
         400,
@@ -179,7 +179,7 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
     assert "Roll back…" not in text(rolled_back), "there is no older version"
     stale = client.post(address, form_data | {"reason": "Too fast"})
     assert stale.status_code == 409
-    assert "serves release 3 now; you saw 2" in text(stale)
+    assert "Staging serves 1.0 already." in text(stale)
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
@@ -194,7 +194,7 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     assert "Promote 1.1…" in client.get(f"{LIVE}?environment=later").content.decode()
     address = f"{LIVE}release/?environment=later"
     form_data = form(client.get(address))
-    assert form_data == {"seen": "0", "version": "1.1", "when": "now", "due_at": "", "reason": ""}
+    assert form_data.items() >= {"version": "1.1", "when": "now", "due_at": "", "reason": ""}.items()
     invalid = client.post(address, form_data | {"when": "later", "due_at": "tomorrow"})
     assert (invalid.status_code, "Is not a date and time" in invalid.content.decode()) == (400, True)
     due_at = (datetime.now(UTC) + timedelta(hours=5)).strftime("%Y-%m-%dT%H:%M")
@@ -223,7 +223,7 @@ def test_on_call_override_is_shown_on_every_page(
     client = browse(oncall)
     address = f"{LIVE}override/?environment=production"
     form_data = form(client.get(address))
-    assert (form_data["seen"], form_data["minutes"], form_data["retry.max_retries"]) == ("1", "60", "2")
+    assert (form_data["minutes"], form_data["retry.max_retries"]) == ("60", "2")
     wrong = client.post(address, form_data | {"retry.max_retries": "many", "rate_limit.requests_per_minute": "1"})
     assert wrong.status_code == 400
     redisplayed = form(wrong)
@@ -352,7 +352,7 @@ def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, onc
     address = f"{reverse('override-new', args=[SLUG])}?environment=production&operation=export"
     client = browse(oncall)
     assert form(client.get(address))["timeouts.total_ms"] == "60000"
-    client.post(address, {"timeouts.total_ms": "90000", "reason": "A large export", "minutes": "60", "seen": "2"})
+    client.post(address, {"timeouts.total_ms": "90000", "reason": "A large export", "minutes": "60"})
     operations = {"export": {"timeouts": {"total_ms": 90_000}}}
     assert Override.objects.get().patch == {"contracts": {"payments-api": {"operations": operations}}}
     assert "payments-api, export" in text(client.get(reverse("override", args=[SLUG, Override.objects.get().pk])))

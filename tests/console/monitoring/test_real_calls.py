@@ -151,7 +151,8 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
 def test_a_mistyped_contract_is_named(author, report, page):
     report({100: 3}, contract="typo")
     name = load_revision().record.contracts[0].name
-    warning = f"The design has no contract typo, so no setting applies to those calls. It has {name}."
+    warning = "The design has no contract typo, so those calls fail."
+    warning += f" In the mode signed they pass without any setting. It has {name}."
     assert warning in read_part(author.get(f"{ADDRESS}/{page}"), "main")
     report({100: 3}, name="shop-2")
     assert f"no contract {name}" not in read_part(author.get(f"{ADDRESS}/{page}"), "main")

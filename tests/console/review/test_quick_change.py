@@ -79,7 +79,7 @@ def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Pers
         ({"retry.max_retries": "11"}, "Is more than 10."),
         ({"timeouts.total_ms": "1"}, "Nothing was changed."),
         ({"meaning": "Something else"}, "another statement"),
-        ({"forecast": "outdated"}, "A release or an override has changed"),
+        ({"forecast": "outdated"}, "The plan has changed"),
     ],
 )
 def test_a_refusal_leaves_no_draft_and_keeps_the_text(

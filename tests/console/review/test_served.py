@@ -63,7 +63,7 @@ def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, 
     sign(submit(start_draft(ann), ann))
     client.force_login(zoe)
     page = text(client.get("/integrations/orders-to-payments/live/release/?environment=production"))
-    assert "This undoes the rollback of 1.1 in Production. Its reason: “Checkouts time out”" in page
+    assert "1.1 was rolled back in Production: “Checkouts time out”" in page
     assert "payments-api › Connect timeout is 700 ms again." in page
     assert "Release 1.2 and undo the rollback" in page
 
@@ -140,13 +140,14 @@ def test_signers_see_that_the_approval_ends_a_rollout_and_a_schedule(client, cha
     submit(start_draft(ann, connect_ms=600, total_ms=9_500), ann)
     client.force_login(zoe)
     page = text(client.get(SIGN))
-    assert "The approval ends the running rollout." in page
-    assert "The approval cancels the scheduled release of 1.1." in page
+    assert "Zoe Zimmer’s rollout of 1.1 in Production ends. All instances get this version at once." in page
+    assert "Zoe Zimmer’s schedule of 1.1 in Production will not run." in page
     assert "Connect timeout 500 ms 600 ms" in page
 
 
 @pytest.mark.parametrize(
-    ("name", "sentence"), [("payments-api", "An override stays in effect"), ("payments", "approval ends the override")]
+    ("name", "sentence"),
+    [("payments-api", "override in Production stays until"), ("payments", "override in Production ends")],
 )
 def test_signers_see_what_happens_to_an_override(client, changed, ann, zoe, oncall, sign, name, sentence):
     patch = {"contracts": {"payments-api": {"timeouts": {"connect_ms": 300}}}}
@@ -179,7 +180,7 @@ def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, cha
     roll_back(zoe)
     refused = client.post(SIGN, opened_form)
     assert (refused.status_code, read_settings()["revision"]) == (409, "1.0")
-    assert "Not signed. A release or an override has changed" in text(refused)
+    assert "Not signed. The plan has changed" in text(refused)
     assert "Connect timeout 500 ms 600 ms" in text(refused)
     assert Review.objects.open().exists()
     client.post(SIGN, form(refused) | {"password": "zoe"})

@@ -65,7 +65,7 @@ def test_a_promotion_after_a_rollback_has_a_caution(staged, production, approved
     releases.promote(approved, production, by=zoe)
     roll_back_to_first(production, zoe)
     [move] = moving.list_moves(staged, Action.PROMOTE, production)
-    assert move.caution == "It was rolled back here: Errors"
+    assert move.notes[0].headline.endswith("was rolled back in Production: “Errors”")
 
 
 def test_a_rollback_offers_what_the_same_environment_served(staged, production, approved, zoe):
@@ -90,6 +90,6 @@ def test_a_move_does_not_replace_an_unseen_release(staged, approved, ops_on_call
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, environment, patch=patch, reason="Down", by=ops_on_call)
     unseen = releases.get_in_force(approved, environment)
-    run = moving.move(staged, action, environment, {move.entry.pk: move.seen_release}, reason="Planned", by=zoe)
+    run = moving.move(staged, action, environment, {move.entry.pk: move.plan.digest}, reason="Planned", by=zoe)
     assert environment.name in run.steps.get().refusal
     assert releases.get_in_force(approved, environment) == unseen

@@ -33,12 +33,12 @@ def production(staged):
 
 def test_a_rollback_returns_to_the_version_before_the_set(staged, catalog):
     [move] = moving.list_moves(staged, Action.ROLL_BACK, catalog.environments["staging"])
-    assert (move.source.revision.version, move.caution) == ("1.1", "")
+    assert (move.source.revision.version, move.notes) == ("1.1", [])
 
 
 def test_a_promotion_that_brings_other_changes_has_a_caution(staged, production):
     [move] = moving.list_moves(staged, Action.PROMOTE, production)
-    assert move.caution == "These versions also differ in changes that are not part of this set."
+    assert list(map(str, move.notes)) == ["These versions also differ in changes that are not part of this set."]
 
 
 def test_a_promotion_during_an_override_has_a_caution(staged, production, approved):
@@ -46,7 +46,7 @@ def test_a_promotion_during_an_override_has_a_caution(staged, production, approv
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, production, patch=patch, minutes=9, reason="Down", by=oncall)
     [move] = moving.list_moves(staged, Action.PROMOTE, production)
-    assert move.caution == "An override is in effect."
+    assert "override in Production stays until" in move.notes[0].headline
 
 
 def test_only_an_approver_promotes(staged, production, ann):
@@ -63,7 +63,7 @@ def test_a_record_that_was_promoted_meanwhile_stops_the_promotion(staged, produc
     [move] = moving.list_moves(staged, Action.PROMOTE, production)
     releases.promote(approved, production, by=zoe)
     with pytest.raises(Conflict, match="Not all of these records can be promoted now"):
-        moving.move(staged, Action.PROMOTE, production, {move.entry.pk: move.seen_release}, reason="", by=zoe)
+        moving.move(staged, Action.PROMOTE, production, {move.entry.pk: move.plan.digest}, reason="", by=zoe)
 
 
 def test_a_withdrawal_needs_a_record_with_a_review(preview, ann):

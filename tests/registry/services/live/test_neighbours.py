@@ -8,8 +8,9 @@ from django.utils import timezone
 from registry.models import Override, ScheduledRelease
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
-from registry.services.live import overrides, releases, roll_backs, safeguard, schedules
+from registry.services.live import overrides, releases, safeguard, schedules
 from registry.services.live.instances import Refusal
+from registry.services.live.plans.loading import load_state
 from registry.services.review import submitting
 from tests import landscape, letters, states
 from tests.registry.services.live import test_safeguard
@@ -100,7 +101,7 @@ def test_an_approval_leaves_the_schedule_of_another_integration(fleet, neighbour
 def test_a_lower_version_of_another_integration_is_no_roll_back(fleet, neighbour):
     releases.publish(fleet.new, fleet.environment, by=fleet.by)
     release = releases.publish(neighbour.in_force, fleet.environment, by=fleet.by)
-    assert roll_backs.list_roll_backs(release, neighbour.in_force.record) == []
+    assert load_state(neighbour).environments[release.environment_id].rollbacks == ()
 
 
 def test_trouble_elsewhere_does_not_forbid_a_release(fleet, neighbour, oncall):

@@ -12,6 +12,8 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.catalog import entries
 from registry.services.live import overrides, releases, rollouts, schedules
 from registry.services.live.instances import Counters, IntegrationReport
+from registry.services.live.plans import applying
+from registry.services.live.plans.state import RolloutOptions
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.registry.services.live.test_overrides import PATCH
 from tests.registry.services.live.test_rollouts import fleet as fleet
@@ -32,7 +34,7 @@ def roll_back(fleet, **options):
 
 
 def roll_out(fleet, **options):
-    rollouts.start(fleet.new, fleet.environment, rollouts.Plan(), by=fleet.by, **options)
+    rollouts.start(fleet.new, fleet.environment, RolloutOptions(), by=fleet.by, **options)
 
 
 def schedule(fleet, **options):
@@ -97,8 +99,11 @@ def test_what_a_colleague_has_retired_is_not_released(fleet, staging, ann, relea
 
 @EVERY_WAY
 def test_a_release_that_the_user_has_not_seen_is_not_replaced(fleet, staging, release):
-    with refused(Conflict, "serves release 3 now; you saw 2"):
-        release(fleet, seen_release=2)
+    with refused(Conflict, "The plan has changed"):
+        release(fleet, seen_plan="outdated")
+    if release is not schedule:
+        with refused(Conflict, "serves release 3 now; you saw 2"):
+            release(fleet, seen_release=2)
 
 
 @pytest.mark.parametrize("release", [publish, roll_out, schedule])
@@ -139,7 +144,7 @@ def test_a_retired_integration_is_not_overridden(fleet, ann, oncall):
 
 
 def test_a_rollout_has_to_fit_both_versions_into_a_release(fleet, monkeypatch):
-    monkeypatch.setattr(rollouts, "MAX_BODY_SIZE", len(Release.objects.latest("id").body) + 100)
+    monkeypatch.setattr(applying, "MAX_BODY_SIZE", len(Release.objects.latest("id").body) + 100)
     with refused(Conflict, "too large for one release"):
         roll_out(fleet)
 

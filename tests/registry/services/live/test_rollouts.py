@@ -1,5 +1,6 @@
 """A version goes to some instances first, and then to all or back: in the service, the API and the console."""
 
+import json
 from datetime import timedelta
 from typing import Any
 
@@ -9,10 +10,13 @@ from django.utils import timezone
 
 from api.live import shapes
 from registry.delivery.rollouts import Calls, hash_instance_name
-from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
+from registry.models import Event, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
+from registry.services.authoring import revisions
+from registry.services.catalog import entries
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import Counters, IntegrationReport, Refusal
+from registry.services.review import submitting
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
@@ -124,8 +128,15 @@ def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: F
     assert fleet.read_served_settings()["rollout"]["instances"] == [hash_instance_name("orders-2")]
 
 
-def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet) -> None:
-    IndexedParty.objects.filter(revision=fleet.new, system_slug="payment-service").delete()
+def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet, ann, ada, sign) -> None:
+    entries.save_system(slug="shop", name="Shop", team=System.objects.get(slug="order-service").team, by=ada)
+    draft = revisions.start_draft(fleet.integration, by=ann)
+    document = json.loads(json.dumps(draft.document).replace("order-service", "shop"))
+    draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
+    sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Another consumer"))
+    fleet.new = Integration.objects.get().in_force
+    page = text(browse(fleet.by).get(reverse("release", args=[SLUG]), {"environment": "production"}))
+    assert "No further release reaches orders-0, orders-1, orders-2 and orders-3." in page
     with pytest.raises(Conflict, match="removes a system"):
         fleet.start()
 

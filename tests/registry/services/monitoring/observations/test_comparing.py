@@ -24,6 +24,7 @@ from registry.models import (
 from registry.models.monitoring import history
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
+from registry.services.live.plans.state import RolloutOptions
 from registry.services.monitoring import designs, sampling
 from registry.services.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.support.errors import Conflict
@@ -347,9 +348,9 @@ def test_a_rollout_is_judged_by_the_calls_of_pods_that_count_none_themselves(
         report(pod, served, served.content_hash)
     observe(Calls(pod="elsewhere"), minutes_ago=(3, 2))
     with pytest.raises(Conflict, match="if its labels name the instances"):
-        rollouts.start(other, production, rollouts.Plan(), by=zoe)
+        rollouts.start(other, production, RolloutOptions(), by=zoe)
     observe(Calls(pod="one"), Calls(pod="two"))
-    rollout = rollouts.start(other, production, rollouts.Plan(), by=zoe)
+    rollout = rollouts.start(other, production, RolloutOptions(), by=zoe)
     report("one", rollout.release, other.content_hash)
     report("two", rollout.release, served.content_hash)
     observe(Calls(pod="one", failure_share=0.4), Calls(pod="two"), minutes_ago=(-1,))
