@@ -1,0 +1,250 @@
+"""Sequences in which features meet, and which random steps reach only rarely. The judge checks each step."""
+
+import re
+
+import pytest
+
+from registry.models import Event, Notice, Release, Rollout, ScheduledRelease
+from registry.services.live import instances
+from registry.services.live.plans import applying
+from tests.console.browsing import browse, markup, text
+from tests.releasing.installation import API, PAGES, REASON, SLUG
+from tests.releasing.steps import FIRST_DESIGN
+
+SHORTER = FIRST_DESIGN | {"payments-api": {"retries": 2, "total_ms": 7_000}}
+LONGER = FIRST_DESIGN | {"payments-api": {"retries": 2, "total_ms": 12_000}}
+RENAMED = {"payments": FIRST_DESIGN["payments-api"], "refunds-api": FIRST_DESIGN["refunds-api"]}
+
+
+def override(judge, environment, contract="payments-api", minutes=60, by="otto", **values):
+    adds = minutes == 60
+    return judge.take(
+        "begin_override", environment, contract=contract, values=values, minutes=minutes, adds=adds, by=by
+    )
+
+
+def read_page(installation, path, by="abe"):
+    return text(browse(installation.people[by]).get(path))
+
+
+def check(installation, **query):
+    return installation.clients["abe"].get(f"{API}/can-release", {"environment": "staging"} | query).json()
+
+
+def test_an_override_keeps_what_fits_and_its_forced_breaker(judge, installation):
+    override(judge, "staging", minutes=480, wait_ms=3_000, forced="open")
+    override(judge, "staging", "refunds-api", by="olga", retries=0)
+    assert "As long as the running override" in installation.page
+    assert installation.was_told("override", "staging", "otto")
+    key = installation.fetch("staging")["override"]["id"]
+    judge.take("approve", design=SHORTER)
+    judge.take("publish", "staging", version=1, by="abe")
+    assert "The breaker of payments-api stays forced open." in installation.page
+    assert installation.fetch("staging")["override"]["id"] == key
+    assert "Only a part of the override stays" in read_page(installation, f"{PAGES}/changes/")
+    assert "Some of its values have ended" in read_page(installation, f"{PAGES}/live/overrides/{key}/")
+    judge.take("roll_back", "staging", version=0, by="abe")
+    judge.take("end_override", "staging", by="otto")
+    assert installation.was_told("override", "staging", "olga")
+
+
+def test_pages_open_while_an_override_has_lost_a_contract(judge, installation):
+    override(judge, "local", retries=0)
+    override(judge, "local", "refunds-api", forced="open")
+    judge.take("approve", design=RENAMED)
+    number = installation.fetch("local")["release"]
+    for page in ("", "live/", "live/diff/", "live/override/", "live/wait-longer/"):
+        assert "refunds-api" in read_page(installation, f"{PAGES}/{page}?environment=local&to={number}", "otto")
+    judge.take("approve", design={"payments": FIRST_DESIGN["payments-api"]})
+    assert "The override ended in Local" in read_page(installation, f"{PAGES}/changes/")
+
+
+def test_an_override_that_is_made_permanent_passes_the_strict_check(judge, installation):
+    override(judge, "staging", retries=0)
+    assert not check(installation, strict="true")["can_release"]
+    judge.take("approve", design=FIRST_DESIGN | {"payments-api": {"retries": 0, "total_ms": 10_000}})
+    installation.report("local")
+    assert (check(installation)["can_release"], check(installation, strict="true")["can_release"]) == (False, True)
+    assert judge.take("promote", "staging", version=1, by="abe").ended == {("override", "staging", "otto")}
+
+
+def test_a_rollback_counts_everywhere(judge, installation):
+    installation.prefers_pages = True
+    judge.take("approve", design=SHORTER)
+    assert "Not live in Production yet." in read_page(installation, "/")
+    judge.take("schedule", "staging", version=1, minutes=90, by="abe")
+    judge.take("start_rollout", "staging", version=1, confirms=True, by="bea")
+    outcome = judge.take("roll_back", version=0, by="abe")
+    assert outcome.ended == {("rollout", "staging", "bea"), ("schedule", "staging", "abe")}
+    assert Event.objects.filter(kind="release.schedule_refused").count() == 1
+    assert "The scheduled release of 1.1 in Staging was refused" in read_page(installation, f"{PAGES}/changes/")
+    assert "Not live in" not in read_page(installation, "/")
+    answer = check(installation)
+    assert answer["can_release"] and "1.1 was rolled back in Local: “It is time”" in " ".join(answer["warnings"])
+    assert not check(installation, strict="true")["can_release"]
+    judge.take("approve", design=SHORTER)
+    assert "was rolled back in Local, and this version has its values." in read_page(installation, "/")
+    judge.take("publish", "staging", version=1, by="abe")
+    assert "was served in Local" not in installation.page
+
+
+def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
+    judge.take("approve", design=SHORTER)
+    judge.take("promote", "staging", version=1, by="abe")
+    judge.take("approve", design=LONGER)
+    assert judge.take("promote", "staging", version=1, by="abe") is None
+    judge.take("start_rollout", "staging", version=2, confirms=False, by="bea")
+    live = markup(browse(installation.people["abe"]).get(f"{PAGES}/live/?environment=staging"))
+    [number] = re.findall(r"roll-back/\?environment=staging&amp;to=(\d+)", live)
+    installation.open("abe", "live/roll-back", environment="staging", to=number)(**REASON)
+    assert "This stops Bea Test’s rollout of 1.2 in Staging. All instances return to 1.1." in installation.page
+    assert (Rollout.objects.get().state, installation.fetch("staging")["revision"]) == ("rolled_back", "1.1")
+
+
+@pytest.mark.parametrize(
+    ("values", "minutes", "version"),
+    [({"retries": 0}, 0, 0), ({"retries": 0}, 11, 1), ({"forced": "open"}, 4, 1), ({"forced": "open"}, 6, 0)],
+)
+def test_automatic_rollback_counts_from_the_change_of_version(judge, values, minutes, version):
+    judge.take("approve", design=LONGER)
+    judge.take("wait", minutes=20)
+    override(judge, "local", **values)
+    judge.take("end_override", by="otto")
+    judge.take("wait", minutes=minutes)
+    judge.take("alert")
+    assert judge.model.read("local")["version"] == version
+
+
+def test_a_passing_obstacle_is_a_warning_until_the_schedule_is_due(judge, installation):
+    live = f"{PAGES}/live/?environment=staging"
+    judge.take("approve", design=SHORTER)
+    judge.take("schedule", "staging", version=1, minutes=10, by="bea")
+    judge.take("leave", by="bea")
+    assert "it is refused then. Bea Test scheduled it, and is no longer an approver." in read_page(installation, live)
+    judge.take("leave", by="bea")
+    assert "1.1 goes live" in read_page(installation, live)
+    installation.prefers_pages = True
+    judge.take("approve", design=LONGER)
+    assert "Bea Test has scheduled 1.1 in Staging" in installation.page
+    judge.take("start_rollout", "staging", version=2, confirms=True, by="abe")
+    assert "The newer version 1.2 is being rolled out there." in installation.page
+    assert judge.take("wait", minutes=11).ended == {("schedule", "staging", "bea")}
+
+
+def test_others_hear_of_the_schedule_of_a_leaver(judge):
+    judge.take("approve", design=SHORTER)
+    judge.take("schedule", "staging", version=1, minutes=3, by="bea")
+    judge.take("schedule", "production", version=1, minutes=10, by="abe")
+    judge.take("leave", by="bea")
+    judge.take("wait", minutes=4)
+    assert Notice.objects.get(person__username="cora").title == "Schedule refused: Orders to payments in Staging"
+    assert judge.take("retire").ended == {("schedule", "production", "abe")}
+
+
+@pytest.mark.parametrize(("confirms", "state"), [(True, "completed"), (False, "rolled_back")])
+def test_a_rollout_only_drops_a_contract_in_use_if_that_was_confirmed(judge, confirms, state):
+    judge.take("approve", design=RENAMED)
+    judge.take("start_rollout", "staging", version=1, confirms=confirms, by="abe")
+    judge.take("wait", minutes=16)
+    assert Rollout.objects.get().state == state
+
+
+def test_the_console_drops_no_contract_in_use_unconfirmed(installation):
+    installation.submit(RENAMED)
+    sign = installation.open("zoe", "review/sign/approver")
+    assert "which is in use in Staging. It is used by orders-1 and orders-2." in installation.page
+    assert "This drops a contract that instances use." in text(sign(confirms=False, password="zoe"))
+    assert sign(password="zoe").status_code == 302
+    installation.report("local")
+    assert (check(installation)["can_release"], check(installation, strict="true")["can_release"]) == (True, False)
+    release = installation.open("abe", "live/release", environment="staging")
+    for when in ("now", "later", "gradually"):
+        refused = release(confirms=False, when=when, due_at=f"{installation.now:%Y-%m-%dT%H:%M}:30")
+        assert "This drops a contract that instances use." in text(refused)
+    assert installation.read("staging")["version"] == 0 and not ScheduledRelease.objects.exists()
+
+
+def test_calls_of_a_dropped_contract_are_an_outage(judge, installation):
+    judge.take("approve", design=RENAMED)
+    for environment in ("staging", "production"):
+        judge.take("promote", environment, version=1, by="abe")
+    served = installation.fetch("production")
+    counters = {"payments-api": instances.Counters(calls=900, failures=900)}
+    instances.report(
+        system=installation.system,
+        environment=installation.environments["production"],
+        instance="orders-3",
+        sdk="rest",
+        started_at=installation.now,
+        integrations={SLUG: instances.IntegrationReport(served["release"], served["content_hash"], counters=counters)},
+    )
+    page = read_page(installation, "/problems/")
+    assert "The served version has no contract payments-api" in page
+    assert "Roll back to 1.0" in page
+
+
+def test_taking_a_rolled_back_renaming_back_is_released(judge):
+    judge.take("approve", design=RENAMED)
+    judge.take("roll_back", version=0, by="abe")
+    assert judge.take("approve", design=RENAMED).undone
+    assert not judge.take("approve", design=FIRST_DESIGN).undone
+
+
+def test_a_page_only_acts_while_its_effect_is_the_same(judge, installation):
+    judge.take("approve", design=SHORTER)
+    promote = installation.open_release("staging", 1, "abe")
+    stop_retries = installation.open("olga", "live/stop-retries", environment="staging")
+    installation.read_plan("promote", "staging")
+    digest = installation.plan["digest"]
+    override(judge, "staging", minutes=480, wait_ms=3_000)
+    assert installation.post("abe", "releases/promote", environment="staging", plan=digest).status_code == 409
+    for refused, sentence in (
+        (promote(), "override in Staging ends"),
+        (stop_retries(**REASON), "As long as the running"),
+    ):
+        assert "The plan has changed" in text(refused) and sentence in text(refused)
+    judge.take("end_override", "staging", by="otto")
+    judge.take("wait", minutes=1)
+    assert promote().status_code == 302
+
+
+def test_a_signature_does_not_release_where_its_page_did_not_say_so(installation):
+    installation.submit(SHORTER)
+    sign = installation.open("zoe", "review/sign/approver")
+    installation.environments["production"].save()  # As it was loaded: served on approval.
+    assert sign(password="zoe").status_code == 409
+
+
+def test_a_signature_without_a_plan_is_refused_during_an_override(judge, installation):
+    override(judge, "local", retries=0)
+    installation.submit(SHORTER)
+    assert "didn't show" in text(installation.open("zoe", "review/sign/approver")(password="zoe", forecast=""))
+
+
+def test_an_override_is_served_without_what_follows_if_both_are_too_large(installation, monkeypatch):
+    monkeypatch.setattr(applying, "MAX_BODY_SIZE", len(Release.objects.latest("id").body) + 300)
+    installation.begin_override("local", "payments-api", {"retries": 0}, 5, False, "otto")
+    assert installation.fetch("local")["override"].keys() == {"id", "reason", "expires_at"}
+
+
+def test_the_api_names_what_is_wrong_with_a_question_for_a_plan(installation):
+    def ask(query):
+        return installation.clients["abe"].get(f"{API}/release-plan?environment=staging&{query}")
+
+    for query, field in (
+        ("to=1", "to"),
+        ("action=roll_back", "to"),
+        ("action=roll_back&to=99", "to"),
+        ("action=publish&revision=next", "revision"),
+        ("action=begin_override&patch={", "patch"),
+        ("action=begin_override&patch={}&minutes=481", "minutes"),
+    ):
+        response = ask(query)
+        assert (response.status_code, f'{field}"' in response.text) == (422, True), query
+    assert ask("action=approve").status_code == 409
+    for query, objection in (
+        ("action=end_override", "already ended"),
+        ("action=complete_rollout", "has ended"),
+        ("action=begin_override&patch={}", "contracts: is missing"),
+    ):
+        assert objection in ask(query).json()["objection"]
