@@ -4,6 +4,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from statistics import median
 from subprocess import PIPE
 from tempfile import mkdtemp
@@ -16,13 +17,13 @@ Visit = Callable[[str], float]
 
 
 @contextmanager
-def start_visitor(site: Deployment, script: str) -> Iterator[Visit]:
+def start_visitor(site: Deployment, script: str, code: Path = PROJECT) -> Iterator[Visit]:
     """Yield a function that sends the script a line, and returns the number that it prints."""
     static_root = mkdtemp(dir=site.home)
-    site.run("manage.py", "collectstatic", "--no-input", code=PROJECT, STATIC_ROOT=static_root)
+    site.run("manage.py", "collectstatic", "--no-input", code=code, STATIC_ROOT=static_root)
     environment = site.environment | {"STATIC_ROOT": static_root}
     command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", script]
-    with subprocess.Popen(command, cwd=PROJECT, env=environment, stdin=PIPE, stdout=PIPE, text=True) as process:
+    with subprocess.Popen(command, cwd=code, env=environment, stdin=PIPE, stdout=PIPE, text=True) as process:
 
         def visit(url: str) -> float:
             assert process.stdout

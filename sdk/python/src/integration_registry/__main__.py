@@ -89,6 +89,9 @@ def parser() -> argparse.ArgumentParser:
         if name == "can-release":
             check.add_argument("--to", required=True, metavar="ENVIRONMENT", help="the environment")
             check.add_argument("--version", default="", metavar="VERSION", help="such as 1.2; else the newest version")
+            check.add_argument(
+                "--strict", action="store_true", help="also fail if it undoes a rollback, or drops a contract in use"
+            )
     mock_command = commands.add_parser(
         "mock",
         help="start a provider that plays the scenarios of the design record",
@@ -145,7 +148,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if records.handles(args):
             return records.run(remote, args)
         if args.command == "can-release":
-            return run_check(remote, CanRelease(args.integration, args.to, args.version))
+            return run_check(remote, CanRelease(args.integration, args.to, args.version, args.strict))
         if args.command == "can-retire":
             return run_check(remote, CanRetire(args.integration))
         if args.command == "mcp":

@@ -38,9 +38,12 @@ class CanRelease:
     integration: str
     environment: str
     version: str = ""
+    strict: bool = False
 
     def query(self, remote: Remote) -> Answer:
         params = {"environment": self.environment} | ({"version": self.version} if self.version else {})
+        if self.strict:
+            params["strict"] = "true"
         return _parse_answer(
             remote.document(f"{integration_path(self.integration)}/can-release?{urlencode(params)}"), "can_release"
         )
