@@ -30,7 +30,7 @@ def roll_back_to_first(environment, by):
 def test_a_preview_says_what_else_an_outdated_environment_gets(staged, ann):
     Environment.objects.update(release_policy=Environment.ReleasePolicy.AT_ONCE, promoted_from=None)
     heading, *changes = preview_effects(ann)
-    assert heading == "Production serves the older version 1.0, and gets this one."
+    assert heading == "Production serves 1.0. The approval releases this version there."
     assert any(change.endswith(f"→ {steps.NEW_URL}") for change in changes)
 
 
@@ -40,7 +40,7 @@ def test_a_preview_promises_no_release_where_versions_are_promoted(staged, ann):
 
 def test_a_preview_says_that_an_environment_stays_rolled_back(staged, catalog, ann, zoe):
     roll_back_to_first(catalog.environments["staging"], zoe)
-    [effect] = preview_effects(ann)
+    effect, _ = preview_effects(ann)
     assert effect.startswith("Staging stays rolled back")
 
 
@@ -49,7 +49,7 @@ def test_a_preview_names_the_schedule_that_it_cancels(staged, production, ann, z
         staged.entries.get().review.revision, production, due_at=timezone.now() + timedelta(days=1), by=zoe
     )
     Environment.objects.update(release_policy=Environment.ReleasePolicy.AT_ONCE, promoted_from=None)
-    assert "The approval cancels a scheduled release in Production." in preview_effects(ann)
+    assert "in Production will not run. This version is newer." in preview_effects(ann)[-1]
 
 
 def test_a_signer_is_told_of_unresolved_comments(preview, ann, cora, zoe):
@@ -91,5 +91,5 @@ def test_a_move_does_not_replace_an_unseen_release(staged, approved, ops_on_call
     overrides.begin(approved, environment, patch=patch, reason="Down", by=ops_on_call)
     unseen = releases.get_in_force(approved, environment)
     run = moving.move(staged, action, environment, {move.entry.pk: move.plan.digest}, reason="Planned", by=zoe)
-    assert environment.name in run.steps.get().refusal
+    assert "The plan has changed" in run.steps.get().refusal
     assert releases.get_in_force(approved, environment) == unseen
