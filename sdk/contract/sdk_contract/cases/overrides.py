@@ -68,8 +68,8 @@ def an_override_ends_without_the_registry(bench: Bench, cut: str) -> None:
     assert (state["changes"].count([1, 1]), state["breakers"]) == (1, {"payments-api": "closed"}), state
 
 
-@case("overrides")
-def an_override_ends_on_time_between_two_polls(bench: Bench) -> None:
+@case_per_variant("overrides", ("between two polls", "while a request hangs"))
+def an_override_ends_on_time(bench: Bench, moment: str) -> None:
     bench.obey()  # a process that has just started is slow
     bench.harness.query("stop")
     ends_at = time.monotonic() + 4
@@ -77,6 +77,10 @@ def an_override_ends_on_time_between_two_polls(bench: Bench) -> None:
     bench.start(wait_s=PATIENCE_S, cache_dir=str(bench.folder / "empty"))
     bench.listening()
     bench.registry.status = 503
+    if moment == "while a request hangs":
+        bench.publish(2)
+        bench.wait_until(PATIENCE_S, lambda: bench.registry.asked[-1][2] == 503, "a failed request")
+        bench.registry.answer_after_s = PATIENCE_S
     assert _is_blocked(bench) or time.monotonic() > ends_at
     time.sleep(max(0, ends_at - time.monotonic()))
     _wait_for_end(bench, 1 + 2 * LATE_S)

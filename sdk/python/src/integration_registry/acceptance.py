@@ -14,6 +14,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from .modes import Mode
+from .override_end import OverrideEnd, parse_override_end
 from .settings import Settings, Unusable, claimed_release, parse
 
 Source = Literal["server", "last known good", "bootstrap", "defaults"]
@@ -55,6 +56,7 @@ class Held:
     """The registry that issued the release. Release numbers are only compared within the same registry."""
     stable: Settings | None = None
     """The settings of all other instances, if a rollout gives this one a new version."""
+    override_end: OverrideEnd | None = None
 
 
 def judge(
@@ -88,7 +90,8 @@ def judge(
     etag = f'"{settings.release}-{digest}"'
     if held is not None and held.origin == origin:
         _require_newer(settings, etag, held)
-    return Held(settings, etag, source, origin, None if stable == settings else stable)
+    override_end = parse_override_end(answer.body, mode) if settings.override else None
+    return Held(settings, etag, source, origin, None if stable == settings else stable, override_end)
 
 
 def _verify(answer: Answer, keys: Mapping[str, str], number: int | None) -> None:

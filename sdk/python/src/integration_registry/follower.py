@@ -1,8 +1,11 @@
 """Holds the settings of one integration and keeps them up to date. The caller must call `turn` regularly."""
 
 import logging
+import math
 import threading
-from collections.abc import Callable, Mapping
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from random import Random
@@ -99,14 +102,22 @@ class Follower:
         self._changed, self._replaced = changed, replaced
         self._lock = threading.Lock()
         self._turning = threading.Lock()
+        self._switching = threading.RLock()
+        self._override_ends_at = math.inf
+        self._has_asked_at_end = False
+        self._overridden: Held | None = None
+        """The release as it was served, after its override has been ended here."""
 
-    def load_stored(self, stored: StoredRelease, source: Source) -> None:
+    def load_stored(self, stored: StoredRelease, source: Source, now: float) -> None:
         """Use the settings stored on disk, if they pass the same checks as a response."""
         self._keys.remember(stored.keys)
         try:
             self.hold(self._judge(stored.answer, source, stored.origin))
         except Refused as error:
             log.warning("%s: the %s settings are not used: %s", self.integration, source, error.reason)
+        else:
+            self._time_override(now, stored.clock_offset_s)
+            self._end_override_if_due(now)
 
     def give_up(self, problem: str) -> None:
         """Note why the registry will never be asked, so that nobody waits for its answer."""
@@ -127,8 +138,9 @@ class Follower:
         self._lock, self._turning = threading.Lock(), threading.Lock()
         self.answered, self.ready = _copy_event(self.answered), _copy_event(self.ready)
         self._instance, self._asked_at = instance, None
-        if self.held and self.held.stable:  # the rollout names the parent process only
-            self.held = replace(self.held, settings=self.held.stable, stable=None)
+        self._switching = threading.RLock()
+        # The rollout names the parent process only.
+        self.held, self._overridden = _leave_rollout(self.held), _leave_rollout(self._overridden)
         self._cadence.now()
 
     def hint(self, etag: str, now: float, spread_s: float = HINT_SPREAD_S) -> None:
@@ -152,9 +164,66 @@ class Follower:
         with self._turning:
             if self.is_refused and self._remote.token.has_changed_since(self._token_file_state):
                 self._run_locked(self._cadence.now)
+            self._end_override_if_due(clock())
+            if clock() >= self._override_ends_at and not self._has_asked_at_end:
+                self._has_asked_at_end = True
+                self.hint("", clock(), spread_s=0)  # only a request shows whether the registry is still there
             if clock() >= self._cadence.due_at:
                 self._request_settings(clock)
-            return max(0.0, self._cadence.due_at - clock())
+                self._end_override_if_due(clock())
+            due_at = min(self._cadence.due_at, math.inf if self._has_asked_at_end else self._override_ends_at)
+            return max(0.0, due_at - clock())
+
+    @contextmanager
+    def watch_override(self, clock: Callable[[], float]) -> Iterator[None]:
+        """End an override on time, even if a request hangs meanwhile."""
+        if self._override_ends_at == math.inf or self._overridden:
+            yield
+            return
+        wait_s = min(self._override_ends_at - clock(), threading.TIMEOUT_MAX)
+        timer = threading.Timer(wait_s, lambda: self._end_override_if_due(clock()))
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+
+    def _time_override(self, now: float, clock_offset_s: float | None) -> None:
+        """Without news of the registry's clock, an earlier estimate stays."""
+        end = self.held.override_end if self.held else None
+        if end and (clock_offset_s is not None or self._override_ends_at == math.inf):
+            self._override_ends_at = now + end.estimate_seconds_left(clock_offset_s or 0)
+            self._has_asked_at_end = self._override_ends_at <= now
+
+    def _measure_clock_offset_s(self) -> float | None:
+        date = self._remote.answer_date
+        return None if date is None else date - time.time()
+
+    def _end_override_if_due(self, now: float) -> None:
+        with self._switching:
+            served = self.held
+            if served is None or served.override_end is None or now < self._override_ends_at or self._overridden:
+                return
+            if served.source == "server" and self.problem is None:
+                return
+            log.warning("%s: the override has expired, and ends without word from the registry", self.integration)
+            end, self._overridden = served.override_end, served
+            stable = served.stable and end.apply_to(served.stable)
+            self._switch(replace(served, settings=end.apply_to(served.settings), stable=stable))
+
+    def _follow_registry_again(self, now: float) -> None:
+        with self._switching:
+            self._clear_problem()
+            self._time_override(now, self._measure_clock_offset_s())
+            served, self._overridden = self._overridden, None
+            if served:
+                self._switch(replace(served, source="server"))
+
+    def _switch(self, held: Held) -> None:
+        """Use other settings of the same release."""
+        before, self.held = self.held, held
+        self._replaced(before.settings if before else None, held.settings)
+        self._changed()
 
     def _request_settings(self, clock: Callable[[], float]) -> None:
         etag = self.held.etag if self.held else None
@@ -188,7 +257,7 @@ class Follower:
             self._run_locked(lambda: self._cadence.record_failure(clock()))
             raise
         else:
-            self._clear_problem()
+            self._follow_registry_again(clock())
             self._run_locked(lambda: self._cadence.answered(clock()))
         finally:
             self._asked_at = None
@@ -242,8 +311,10 @@ class Follower:
         )
 
     def hold(self, held: Held) -> None:
-        before = self.held
-        self.held, self.applied_at = held, datetime.now(UTC)
+        with self._switching:
+            before = self.held
+            self.held, self.applied_at = held, datetime.now(UTC)
+            self._overridden, self._override_ends_at = None, math.inf
         log.info("%s: obeying release %d (%s)", self.integration, held.settings.release, held.source)
         self._replaced(before.settings if before else None, held.settings)
 
@@ -257,8 +328,9 @@ class Follower:
         if self._store is None:
             return
         keys = {answer.key_id: self._keys.known[answer.key_id]}
+        offset_s = self._measure_clock_offset_s() if self.held and self.held.override_end else None
         try:
-            self._store.save(self.integration, StoredRelease(answer, keys, self._remote.origin))
+            self._store.save(self.integration, StoredRelease(answer, keys, self._remote.origin, offset_s or 0))
         except OSError as error:
             log.warning("%s: the settings could not be kept on disk: %s", self.integration, error)
 
@@ -270,6 +342,10 @@ class Follower:
             self.refusal = Refusal(error.release, error.reason[:500]) if error.release else before
         if self.refusal != before:
             self._changed()
+
+
+def _leave_rollout(held: Held | None) -> Held | None:
+    return replace(held, settings=held.stable, stable=None) if held and held.stable else held
 
 
 def _copy_event(event: threading.Event) -> threading.Event:

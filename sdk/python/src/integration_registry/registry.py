@@ -7,6 +7,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Mapping
+from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 from random import Random, SystemRandom
@@ -217,7 +218,12 @@ class Registry(forks.ForkAware):
         if self._refused_stream_token and self._remote.token.has_changed_since(self._refused_stream_token):
             self._refused_stream_token = None
             self._reconnection.now()
-        wait_s = min((follower.turn(self._clock) for follower in followers), default=1.0)
+        with ExitStack() as watches:
+            for follower in followers:
+                watches.enter_context(follower.watch_override(self._clock))
+            # A request that hangs must not postpone what is due for an earlier integration.
+            due_at = min((follower.turn(self._clock) + self._clock() for follower in followers), default=None)
+        wait_s = 1.0 if due_at is None else max(0.0, due_at - self._clock())
         if self._is_away():
             self._reconnection.record_outage(self._clock())
         else:
@@ -304,9 +310,9 @@ class Registry(forks.ForkAware):
         if self._access_problem:
             follower.give_up(self._access_problem)
         if self._bootstrap and (stored := read_stored(self._bootstrap.path(name))):
-            follower.load_stored(stored, "bootstrap")
+            follower.load_stored(stored, "bootstrap", self._clock())
         if self._store and (stored := self._store.load(name)):
-            follower.load_stored(stored, "last known good")
+            follower.load_stored(stored, "last known good", self._clock())
         return follower
 
     def _follow(self) -> None:

@@ -5,7 +5,8 @@ import socket
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import MAXYEAR, UTC, datetime
+from email.utils import mktime_tz, parsedate_tz
 from typing import Any
 from urllib.parse import quote
 
@@ -83,6 +84,8 @@ class Remote(forks.ForkAware):
         self.features = FEATURES
         self.reconnect_after_s = 0.0
         """The seconds that the registry asks this client to wait before it opens the stream again."""
+        self.answer_date: float | None = None
+        """The registry's time at its last answer to `settings`, in seconds since 1970."""
         self.takes_latency = False
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
         self.takes_attempts = self.takes_caller_timeouts = False
@@ -111,6 +114,8 @@ class Remote(forks.ForkAware):
         """Return the release in force, or None if `etag` is still current."""
         headers = {"If-None-Match": etag} if etag else {}
         status, response_headers, body = self._get(f"api/v1/settings/{quote(integration, safe='')}", headers)
+        date = parsedate_tz(response_headers.get("Date", ""))
+        self.answer_date = mktime_tz(date) if date and date[0] <= MAXYEAR else None
         if status == 304 and etag:
             return None
         if status == 404 and not _is_page(response_headers, body):

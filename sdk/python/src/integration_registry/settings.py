@@ -300,6 +300,11 @@ def parse_defaults(integration: str, document: Mapping[str, Any], mode: Mode = "
     return Settings(root.required_text("integration"), **content, environment=environment)
 
 
+def parse_contracts(contracts: object, mode: Mode) -> dict[str, Contract]:
+    """Parse contracts by name, as a release has them. Raises Unusable."""
+    return dict(_parse_content(_Part("", {"contracts": contracts}), mode, can_share=True)["contracts"])
+
+
 def claimed_release(body: bytes) -> int | None:
     """Return the release number in a body with invalid settings, if it has one."""
     try:

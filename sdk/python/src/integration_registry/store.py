@@ -28,6 +28,8 @@ class StoredRelease:
     answer: Answer
     keys: Mapping[str, str] = field(default_factory=dict)
     origin: str = ""
+    clock_offset_s: float = 0.0
+    """How far the registry's clock was ahead of this machine's."""
 
 
 class Store:
@@ -118,7 +120,11 @@ def read_stored(path: Path) -> StoredRelease | None:
         return None
     body, etag, key_id, signature = map(str, texts)
     answer = Answer(body.encode(errors="replace"), etag, key_id, signature)
-    return StoredRelease(answer, {str(name): str(key) for name, key in keys.items()}, str(document.get("origin", "")))
+    keys = {str(name): str(key) for name, key in keys.items()}
+    offset_s = document.get("clock_offset_s")
+    if not isinstance(offset_s, int | float):
+        offset_s = 0.0
+    return StoredRelease(answer, keys, str(document.get("origin", "")), offset_s)
 
 
 def serialize(stored: StoredRelease) -> bytes:
@@ -132,6 +138,7 @@ def serialize(stored: StoredRelease) -> bytes:
         "signature": answer.signature,
         "keys": dict(stored.keys),
         "body": answer.body.decode(),
+        **({"clock_offset_s": stored.clock_offset_s} if stored.clock_offset_s else {}),
     }
     return json.dumps(document, ensure_ascii=False, indent=1).encode()
 
