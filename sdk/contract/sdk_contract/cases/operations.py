@@ -175,3 +175,26 @@ def of_operations_under_two_base_urls_the_one_that_repeats_least_wins(bench: Ben
 def below_the_endpoint_the_end_of_a_path_is_no_operation(bench: Bench) -> None:
     bench.obey(endpoint=f"{bench.provider.url}/v1", operations=[_build_operation("PUT", "/refunds", idempotent=False)])
     assert _count_attempts(bench, "PUT", "/orders/7/refunds") == 3
+
+
+@case("calls", "operations", "base_url")
+def below_the_endpoints_path_on_another_host_the_end_of_a_path_is_no_operation(bench: Bench) -> None:
+    operations = [_build_operation("PUT", "/refunds", idempotent=False)]
+    bench.publish(1, endpoint="http://127.0.0.1:9/v1", operations=operations)
+    bench.start(wait_s=PATIENCE_S, base_url=f"{bench.provider.url}/v1")
+    assert _count_attempts(bench, "PUT", "/orders/7/refunds") == 3
+
+
+@case("calls", "operations", "base_url")
+def an_operation_that_matches_worse_limits_repeats_but_gives_no_timeouts(bench: Bench) -> None:
+    short: dict[str, Any] = {"retry": {"max_retries": 0}, "timeouts": {"total_ms": 200}}
+    operations = [
+        _build_operation("GET", "/orders/{id}/export"),
+        _build_operation("GET", "/export", **short),
+        _build_operation("PUT", "/{id}", **short),
+    ]
+    bench.publish(1, endpoint=None, operations=operations)
+    bench.start(wait_s=PATIENCE_S, base_url=bench.provider.url)
+    for call in (("GET", "/orders/7/export"), ("GET", "/v1/orders/7/export"), ("PUT", "/reports/7")):
+        bench.provider.will(Reply(500, after_s=0.4))
+        assert bench.call(*call).get("status") == 500, call

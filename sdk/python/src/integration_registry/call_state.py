@@ -1,6 +1,8 @@
 """What the requests of one call share. With redirects, httpx sends several."""
 
+import math
 import time
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from functools import lru_cache
 
@@ -25,6 +27,25 @@ def _parse_origin(url: str) -> Origin:
 
 
 @dataclass(slots=True)
+class RedirectChain:
+    """Hands the deadline on in `requests` and aiohttp, where each redirect is otherwise a call of its own."""
+
+    session: object
+    ends_at: float = math.inf
+
+    def take_deadline(self) -> float:
+        ends_at, self.ends_at = self.ends_at, math.inf
+        return ends_at
+
+    def note_redirect(self, call: "CallState") -> None:
+        if call.has_total_time:
+            self.ends_at = call.ends_at
+
+
+REDIRECT_CHAIN: ContextVar[RedirectChain | None] = ContextVar("redirect_chain", default=None)
+
+
+@dataclass(slots=True)
 class CallState:
     """One call, from the caller's request to the response or error that the caller gets."""
 
@@ -36,6 +57,8 @@ class CallState:
     expects_redirects: bool = False
     """Whether the caller asked to receive redirects itself."""
     started_at: float = field(default_factory=time.monotonic)
+    latest_end: float = math.inf
+    """The deadline of the call whose redirect this one follows."""
     contract: Contract | None = None
     """The settings at the first request."""
     last_result: Answered | Failed | None = None
@@ -64,12 +87,12 @@ class CallState:
     @property
     def ends_at(self) -> float:
         assert self.contract
-        return self.started_at + self.contract.timeouts.total_ms / 1_000
+        return min(self.latest_end, self.started_at + self.contract.timeouts.total_ms / 1_000)
 
     @property
     def has_total_time(self) -> bool:
         assert self.contract
-        return self.contract.timeouts.total_ms != NO_LIMIT_MS
+        return self.contract.timeouts.total_ms != NO_LIMIT_MS or self.latest_end != math.inf
 
     @property
     def has_unexpected_redirect(self) -> bool:

@@ -176,7 +176,11 @@ class Client(httpx.Client):
         self._endpoint = lambda: str(url)
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
-        return super().build_request(method, _join_path(self._endpoint, url), **options)
+        try:
+            return super().build_request(method, _join_path(self._endpoint, url), **options)
+        except NoSettings:
+            self._rules.count_lost_call()
+            raise
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         call = _start_call(request, self._endpoint, is_streamed=stream)
@@ -208,7 +212,11 @@ class AsyncClient(httpx.AsyncClient):
         self._endpoint = lambda: str(url)
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
-        return super().build_request(method, _join_path(self._endpoint, url), **options)
+        try:
+            return super().build_request(method, _join_path(self._endpoint, url), **options)
+        except NoSettings:
+            self._rules.count_lost_call()
+            raise
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         call = _start_call(request, self._endpoint, is_streamed=stream)

@@ -3,13 +3,14 @@
 import asyncio
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import lru_cache, partial
 from types import SimpleNamespace
 from typing import Any
 
 import aiohttp
 import httpx
-from aiohttp import ClientHandlerType, ClientRequest, ClientResponse
+from aiohttp import ClientRequest, ClientResponse
 from aiohttp.connector import Connection
 from aiohttp.payload import AsyncIterablePayload, Payload
 from aiohttp.tracing import Trace
@@ -17,12 +18,18 @@ from yarl import URL
 
 from . import errors
 from .bodies import take_fingerprint
-from .call_state import CallState
+from .call_state import REDIRECT_CHAIN, CallState, RedirectChain
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
 from .integration import Integration, Outlet
+from .libraries import describe_old_library, warn_if_old
 from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .settings import limit_or_none
+
+try:
+    from aiohttp import ClientHandlerType
+except ImportError:
+    raise ImportError(describe_old_library("aiohttp", aiohttp.__version__)) from None
 
 __all__ = ["CircuitOpen", "LimitReached", "open_session"]
 
@@ -70,6 +77,7 @@ def open_session(
     Without `keep_base_path`, a leading slash replaces the endpoint's path, as in plain aiohttp. Outside the mode
     `full`, that is the default for a `base_url` that ends with a slash, since aiohttp accepts no other with a path.
     """
+    warn_if_old("aiohttp", aiohttp.__version__)
     outlet = integration.outlet(contract)
     get_base_url = partial(_get_base_url, outlet, base_url)
     policy = Policy(outlet, credentials)
@@ -91,7 +99,8 @@ def open_session(
     # aiohttp has no options for these: its base URL is fixed, and it repeats a whole call whose connection broke.
     vars(session).update(_build_url=build_url, _retry_connection=False)
     if not policy.is_full:
-        vars(session).update(_retry_connection=_OwnRetry(outlet), _request=partial(_request, session, middleware))
+        vars(session).update(_retry_connection=_OwnRetry(outlet))
+    vars(session).update(_request=partial(_request, session, None if policy.is_full else middleware))
     assert session.connector is not None
     if "connect" not in vars(session.connector):
         vars(session.connector)["connect"] = partial(_connect, session.connector.connect)
@@ -108,17 +117,23 @@ class _OwnRetry:
         return not self._outlet.contract().has_retries
 
 
-def _request(session: aiohttp.ClientSession, middleware: object, *arguments: Any, **options: Any) -> Any:
+async def _request(session: aiohttp.ClientSession, middleware: object, *arguments: Any, **options: Any) -> Any:
     """The middlewares of a request replace those of the session."""
-    if options.get("middlewares") is not None:
+    if middleware and options.get("middlewares") is not None:
         options["middlewares"] = (*options["middlewares"], middleware)
-    return type(session)._request(session, *arguments, **options)
+    token = REDIRECT_CHAIN.set(RedirectChain(session))
+    try:
+        return await type(session)._request(session, *arguments, **options)
+    finally:
+        with suppress(ValueError):  # the garbage collector closes an abandoned call in another context
+            REDIRECT_CHAIN.reset(token)
 
 
 def _get_base_url(outlet: Outlet, base_url: str | None) -> str:
     try:
         return outlet.choose_base_url(base_url or None)
     except errors.NoSettings as error:
+        outlet.count_lost_call()
         if not errors.HAS_WIDE_TYPES:
             raise
         raise NoSettings(str(error)) from None
@@ -152,7 +167,8 @@ async def _apply_policy(
     for payload in payloads:
         if isinstance(payload, AsyncIterablePayload) and policy.keeps_body(base_url, request.method, request.url):
             await payload.as_bytes()  # keeps the body for further attempts
-    call = CallState(base_url, is_streamed=True, expects_redirects=True)
+    chain = REDIRECT_CHAIN.get() or RedirectChain(request.session)
+    call = CallState(base_url, is_streamed=True, expects_redirects=True, latest_end=chain.take_deadline())
     exchange = _Exchange(request, handler, payloads, is_full=policy.is_full)
     request.exchange, request.follows_settings = exchange, True
     try:
@@ -170,6 +186,8 @@ async def _apply_policy(
     if exchange.error is not None:
         raise exchange.error
     assert exchange.response is not None
+    if 300 < exchange.response.status < 400:
+        chain.note_redirect(call)
     _limit_body_time(exchange.response, call)
     return exchange.response
 

@@ -18,6 +18,7 @@ from . import errors, spans, trace
 from .call_state import CallState
 from .calls import FINAL_ACTIONS, RETRY_ACTIONS, Answered, Failed, RequestTraits, Send, Wait, converse
 from .integration import Integration, Outlet
+from .libraries import warn_if_old
 from .policy import sleep, sleep_async
 from .settings import Contract, limit_or_none
 
@@ -81,6 +82,7 @@ def intercept(
     """Return a channel whose unary calls follow the settings."""
     if integration.registry.mode == "off":
         return channel
+    warn_if_old("grpcio", grpc.__version__)
     allow_streams = allow_streams or integration.registry.mode == "signed"
     guarded_channel = channel if allow_streams else grpc.intercept_channel(channel, _StreamGuard())
     return _Channel(channel, guarded_channel, integration.outlet(contract))
@@ -90,6 +92,7 @@ def async_interceptors(integration: Integration, contract: str, *, allow_streams
     """Return the `interceptors` for a channel of `grpc.aio`."""
     if integration.registry.mode == "off":
         return []
+    warn_if_old("grpcio", grpc.__version__)
     allow_streams = allow_streams or integration.registry.mode == "signed"
     kinds = ("UnaryStream", "StreamUnary", "StreamStream")
     # grpc.aio uses each interceptor for only one kind of call.
@@ -319,7 +322,7 @@ class _StreamGuard(
 
 def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata: Iterable[Any] | None) -> Steps:
     try:
-        contract = _select_settings(outlet.contract(), path)
+        contract = _select_settings(outlet.begin_call(), path)
     except errors.NoSettings as error:
         if not errors.HAS_WIDE_TYPES:
             raise
@@ -389,12 +392,11 @@ def _complete_metadata(pairs: list[Any], outlet: Outlet, contract: Contract) -> 
     headers = _Headers({name: value for name, value in pairs if isinstance(value, str)})
     caller_names = set(headers)
     key_name = contract.idempotency_header if contract.idempotent is not False else None
-    if key_name:
-        headers.setdefault(key_name.lower(), trace.new_uuid())
+    key = key_name and headers.setdefault(key_name.lower(), trace.new_uuid())
     trace.add_headers(headers, outlet.tracing(), _RANDOM)
     if "traceparent" not in caller_names and spans.is_recording():
         spans.propagate_active_span(headers)
-    return [*pairs, *(pair for pair in headers.items() if pair[0] not in caller_names)], bool(key_name)
+    return [*pairs, *(pair for pair in headers.items() if pair[0] not in caller_names)], bool(key)
 
 
 def _select_settings(contract: Contract, path: str) -> Contract:

@@ -5,7 +5,6 @@ import io
 import re
 import time
 from collections.abc import Callable, Iterator
-from contextvars import ContextVar
 from functools import partial
 from typing import Any
 from urllib.parse import urljoin
@@ -18,21 +17,22 @@ from requests.exceptions import ChunkedEncodingError, ContentDecodingError, Prox
 
 from . import errors, forks, spans
 from .bodies import take_fingerprint
-from .call_state import CallState
+from .call_state import REDIRECT_CHAIN, CallState, RedirectChain
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
 from .integration import Integration
+from .libraries import warn_if_old
 from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .requests_errors import AttemptTimeout, BrokenBody, widen_stream_errors
 from .settings import limit_or_none
 from .stacked_retries import warn_of_retries
-from .urllib3_deadline import TIMER, SignedTimer, Timer, add_deadlines
+from .urllib3_deadline import TIMER, SignedTimer, Timer, add_deadlines, has_own_retries
 
 __all__ = ["CircuitOpen", "LimitReached", "LiveSession"]
 
 BLOCK_BYTES = 16_384
 _ABSOLUTE_URL = re.compile(r"\s*[a-z][a-z0-9+.-]*://", re.IGNORECASE)
-_IS_SENDING = ContextVar("is_sending", default=False)
+_TIMEOUTS = (requests.Timeout, TimeoutError, urllib3.exceptions.ReadTimeoutError)
 _NETWORK_ERRORS = (requests.ConnectionError, requests.Timeout, ChunkedEncodingError, RetryError)
 
 
@@ -79,6 +79,8 @@ class LiveSession(requests.Session, forks.ForkAware):
         decode_raw: bool = False,
     ) -> None:
         super().__init__()
+        warn_if_old("requests", requests.__version__)  # type: ignore[attr-defined]
+        warn_if_old("urllib3", urllib3.__version__)  # type: ignore[attr-defined]
         self._decode_raw = decode_raw
         outlet = integration.outlet(contract)
         self._policy = Policy(outlet, credentials)
@@ -101,6 +103,7 @@ class LiveSession(requests.Session, forks.ForkAware):
             try:
                 base_url = self._get_base_url()
             except errors.NoSettings as error:
+                self._policy.rules.count_lost_call()
                 if not errors.HAS_WIDE_TYPES:
                     raise
                 raise NoSettings(str(error)) from None
@@ -110,11 +113,12 @@ class LiveSession(requests.Session, forks.ForkAware):
         return super().prepare_request(request)
 
     def send(self, request: requests.PreparedRequest, **kwargs: Any) -> requests.Response:
-        token = _IS_SENDING.set(True)
+        chain = REDIRECT_CHAIN.get()
+        token = REDIRECT_CHAIN.set(chain if chain and chain.session is self else RedirectChain(self))
         try:
             return super().send(request, **kwargs)
         finally:
-            _IS_SENDING.reset(token)
+            REDIRECT_CHAIN.reset(token)
 
     def get_adapter(self, url: str) -> BaseAdapter:
         """`send` gets the adapter with the policy around it. Others get the adapter itself, to configure it."""
@@ -122,12 +126,13 @@ class LiveSession(requests.Session, forks.ForkAware):
         if self._policy.is_idle and not self._decode_raw:
             forks.reset_if_forked()
             return adapter
-        return _PolicyAdapter(adapter, self) if _IS_SENDING.get() else adapter
+        chain = REDIRECT_CHAIN.get()
+        return _PolicyAdapter(adapter, self, chain) if chain else adapter
 
 
 class _PolicyAdapter(BaseAdapter):
-    def __init__(self, adapter: BaseAdapter, session: LiveSession) -> None:
-        self._adapter, self._session = adapter, session
+    def __init__(self, adapter: BaseAdapter, session: LiveSession, chain: RedirectChain) -> None:
+        self._adapter, self._session, self._chain = adapter, session, chain
 
     def __getattr__(self, name: str) -> Any:
         return getattr(object.__getattribute__(self, "_adapter"), name)
@@ -144,10 +149,10 @@ class _PolicyAdapter(BaseAdapter):
         policy = self._session._policy
         if isinstance(self._adapter, HTTPAdapter):
             add_deadlines(self._adapter)
-            has_own_retries = getattr(self._adapter.max_retries, "total", self._adapter.max_retries) not in (0, False)
-            if has_own_retries and (policy.is_full or policy.rules.contract().has_retries):
+            if has_own_retries(self._adapter) and (policy.is_full or policy.rules.contract().has_retries):
                 warn_of_retries(policy.rules.line, "its adapter has max_retries")
         call = CallState(self._find_base_url(request), is_streamed=stream, expects_redirects=True)
+        call.latest_end = self._chain.take_deadline()
         send = partial(self._adapter.send, stream=stream, verify=verify, cert=cert, proxies=proxies)
         call.has_hooks = bool(request.hooks.get("response"))
         exchange = _Exchange(request, send, timeout, call, policy, has_deadlines=isinstance(self._adapter, HTTPAdapter))
@@ -165,6 +170,8 @@ class _PolicyAdapter(BaseAdapter):
         if exchange.error is not None:
             raise exchange.error
         assert exchange.response is not None
+        if exchange.response.is_redirect:
+            self._chain.note_redirect(call)
         if stream and policy.is_full and errors.HAS_WIDE_TYPES:
             widen_stream_errors(exchange.response)
         if self._session._decode_raw and isinstance(exchange.response.raw, urllib3.HTTPResponse):
@@ -298,7 +305,7 @@ class _Exchange(Exchange):
             return Failed("unreachable")
         if isinstance(error, requests.exceptions.SSLError) and not timer.has_sent:
             return Failed("unreachable")
-        if not any(isinstance(cause, requests.Timeout | TimeoutError) for cause in causes):
+        if not any(isinstance(cause, _TIMEOUTS) for cause in causes):
             return Failed("broken")
         is_callers = timer.is_last_timeout_callers and time.monotonic() < timer.command.ends_at
         is_ours = not is_callers and limit_or_none(timer.command.read_s) is not None

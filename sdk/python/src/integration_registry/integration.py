@@ -6,7 +6,7 @@ import os
 import threading
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from .registry import Registry
 
 MOST_RESOLVED, MAX_RESOLVED_PER_REQUEST, DIGITS = 10_000, 1_000, 15
+MAX_REPORTED_CONTRACTS, MAX_CONTRACT_NAME_LENGTH = 50, 100
 _REFRESH_TOKEN = ErrorRow("401", None, "refresh_credentials_and_retry_once")
 """Without any error table, a client with `credentials` would keep an expired token for ever."""
 
@@ -60,6 +61,21 @@ class Outlet:
             names = ", ".join(sorted(self.integration.settings.contracts)) or "none"
             raise NoSettings(f"{self.integration.name} has no contract {self.name!r}; it has: {names}")
         return contract
+
+    def begin_call(self) -> Contract:
+        """Like `contract`, but count the call that fails without one."""
+        try:
+            return self.contract()
+        except NoSettings:
+            self.count_lost_call()
+            raise
+
+    def count_lost_call(self) -> None:
+        """Count a call that has raised NoSettings as failed, if the settings in use lack its contract."""
+        current = self.integration.held
+        if current and self.name not in current.settings.contracts:
+            self.line.count_call(failed=True)
+            self.stats.note("not_sent", failed=True, seconds=0.0)
 
     def tracing(self) -> Tracing:
         settings = self.integration.settings if self.mode == "full" else self._find_signed_settings()
@@ -290,7 +306,8 @@ class Integration:
         settings = current.settings if current and current.settings.release else None
         contracts = current.settings.contracts if current else {}
         breakers, shares = {}, {}
-        for outlet in self.outlets():
+        outlets = self._list_reported_outlets(contracts)
+        for outlet in outlets:
             if outlet.name in contracts:
                 breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name], caller_timeouts=caller_timeouts)
                 if contracts[outlet.name].has_shared_limits:
@@ -301,11 +318,14 @@ class Integration:
             "applied_at": iso(follower.applied_at) if settings and follower.applied_at else None,
             "refused": follower.refusal and {"release": follower.refusal.release, "reason": follower.refusal.reason},
             "breakers": breakers,
-            "counters": {
-                outlet.name: outlet.report_counters(latency=latency, attempts=attempts) for outlet in self.outlets()
-            },
+            "counters": {outlet.name: outlet.report_counters(latency=latency, attempts=attempts) for outlet in outlets},
             **({"shares": shares} if shares else {}),
         }
+
+    def _list_reported_outlets(self, contracts: Container[str]) -> list[Outlet]:
+        """The registry refuses a whole report for too many names, or for one that is too long."""
+        outlets = [outlet for outlet in self.outlets() if 0 < len(outlet.name) <= MAX_CONTRACT_NAME_LENGTH]
+        return sorted(outlets, key=lambda outlet: outlet.name not in contracts)[:MAX_REPORTED_CONTRACTS]
 
     def accept_shares(self, answers: object) -> None:
         """Use the shares that the registry returned for this integration's contracts."""

@@ -9,7 +9,6 @@ from contextlib import contextmanager
 from datetime import UTC, datetime
 from random import SystemRandom
 from typing import Any, Protocol
-from urllib.parse import urlsplit
 
 import anyio
 import httpx
@@ -21,6 +20,7 @@ from .credentials import Credentials
 from .errors import CircuitOpen, LimitReached, OutOfTime
 from .line import Line
 from .modes import Mode
+from .operations import select_operation
 from .settings import Contract, Tracing
 from .stacked_retries import RetryDetector
 
@@ -38,6 +38,8 @@ class Rules(Protocol):
     @property
     def line(self) -> Line: ...
     def contract(self) -> Contract: ...
+    def begin_call(self) -> Contract: ...
+    def count_lost_call(self) -> None: ...
     def tracing(self) -> Tracing: ...
     def observe(self, call: CallState) -> None: ...
 
@@ -90,7 +92,7 @@ class Policy:
         """Whether a body that can only be read once is kept in memory, for further attempts."""
         if self.is_full or self._credentials is not None:
             return True
-        return _select_operation(self.rules.contract(), base_url, method, url).retry.max_retries > 0
+        return select_operation(self.rules.contract(), base_url, method, url).retry.max_retries > 0
 
     def run(self, call: CallState, exchange: Exchange, attempt: Attempt) -> Verdict:
         """Make all attempts. Raises if none may be made."""
@@ -161,7 +163,7 @@ class Policy:
         self, call: CallState, exchange: Exchange, *, can_refresh: bool
     ) -> Generator[Command, Result, Verdict]:
         if call.contract is None:
-            call.contract = _select_operation(self.rules.contract(), call.base_url, exchange.method, exchange.url)
+            call.contract = select_operation(self.rules.begin_call(), call.base_url, exchange.method, exchange.url)
         contract = call.contract
         call.last_result, call.is_redirected = None, False
         line = self.rules.line
@@ -268,12 +270,6 @@ def _limit_credentials_time(call: CallState) -> Iterator[None]:
         return
     call.last_result = Failed("timeout")
     raise OutOfTime("the credentials didn't arrive within the total time of the call")
-
-
-def _select_operation(contract: Contract, base_url: str, method: str, url: object) -> Contract:
-    if not contract.operations:
-        return contract
-    return contract.for_call(method, urlsplit(str(url)).path or "/", urlsplit(base_url).path)
 
 
 _LEVELS = {

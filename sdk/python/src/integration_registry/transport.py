@@ -106,7 +106,7 @@ class _Exchange(Exchange):
         self._caller_timeouts: dict[str, float | None] = request.extensions.get("timeout", {})
         # A request that an httpx.Auth has built is a call of its own.
         self.call: CallState = request.extensions.get(CALL) or CallState(
-            policy.rules.contract().endpoint or str(request.url.join("/"))
+            policy.rules.begin_call().endpoint or str(request.url.join("/"))
         )
         self._is_full = policy.is_full
         is_in_memory = isinstance(request.stream, httpx.ByteStream)
@@ -188,6 +188,7 @@ class _SyncExchange(_Exchange):
         self.discard()
         request = self._build_attempt(command, signed, self._trace)
         command.is_queued = True
+        self._own_wait_s = 0.0
         token = ENDS_AT.set(command.ends_at)
         try:
             response: httpx.Response = self._transport.handle_request(request)
@@ -217,6 +218,16 @@ class _SyncExchange(_Exchange):
             ENDS_AT.set(self._command.ends_at)
         if caller_trace := self._restore_trace():
             caller_trace(event, details)
+        if event.startswith("connection."):
+            self._extensions["trace"] = self._trace
+        if event == "connection.retry.started":
+            self._check_own_retry()
+
+    def _check_own_retry(self) -> None:
+        """A transport with `retries` waits 0, 0.5, 1, 2 … seconds before it connects again."""
+        if time.monotonic() + self._own_wait_s >= self._command.ends_at:
+            raise httpx.ConnectError("no connection could be made, and there is no time for another try")
+        self._own_wait_s = 2 * self._own_wait_s or 0.5
 
 
 class _AsyncExchange(_Exchange):

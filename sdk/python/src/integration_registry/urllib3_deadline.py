@@ -4,20 +4,28 @@ urllib3's timeouts apply to each read separately, so a provider that sends a byt
 forever. Outside an attempt, these connections behave like any other.
 """
 
+import copy
 import http.client
 import io
 import math
 import socket
 import time
+import weakref
+from collections.abc import Callable
 from contextvars import ContextVar
-from functools import cache
+from functools import cache, partial
 from typing import Any
 
 import urllib3
 from requests.adapters import HTTPAdapter
+from urllib3.exceptions import MaxRetryError, ResponseError
 
 from .calls import Send
 from .settings import limit_or_none
+
+# requests renamed it in 2.32.0, and again in 2.32.2.
+_POOL_GETTERS = ("get_connection_with_tls_context", "_get_connection", "get_connection")
+_POOL_GETTER = next(name for name in _POOL_GETTERS if hasattr(HTTPAdapter, name))
 
 
 class Timer:
@@ -44,8 +52,8 @@ class Timer:
         return limit_or_none(connect_s), limit_or_none(min(self._caller_read_s, self.command.read_s))
 
     def limit_connect(self, timeout: Any) -> Any:
-        """Return the timeout for a connection that has got this one from its adapter."""
-        return timeout
+        """Return the timeout for a connection that has got this one from its adapter, perhaps for a retry."""
+        return limit_or_none(min(_read_seconds(timeout), max(0.001, self.command.ends_at - time.monotonic())))
 
     def begin_response(self, sock: socket.socket) -> None:
         self.has_received = False  # the answer of a proxy may have come first
@@ -84,7 +92,7 @@ class SignedTimer(Timer):
     def limit_connect(self, timeout: Any) -> Any:
         self._caller_connect_s = _read_seconds(timeout)
         self.is_connect_timeout_callers = self._caller_connect_s < self.command.connect_s
-        return self.build_timeout()[0]
+        return super().limit_connect(self.build_timeout()[0])
 
     def limit_write(self, sock: socket.socket, timeout: object) -> None:
         self._caller_connect_s = _read_seconds(timeout)
@@ -100,17 +108,60 @@ TIMER: ContextVar[Timer | None] = ContextVar("timer", default=None)
 
 def add_deadlines(adapter: HTTPAdapter) -> None:
     """Make the adapter's connections obey `TIMER`, whichever class they have: plain, TLS, SOCKS or the program's."""
-    if "get_connection_with_tls_context" in vars(adapter):
+    if _POOL_GETTER in vars(adapter):
         return
-    get_pool = adapter.get_connection_with_tls_context
+    get_pool = getattr(adapter, _POOL_GETTER)
 
     def get_timed_pool(*arguments: Any, **options: Any) -> Any:
         pool: Any = get_pool(*arguments, **options)
         if isinstance(pool, urllib3.HTTPConnectionPool):
             pool.ConnectionCls = _add_timing(pool.ConnectionCls)
+            if has_own_retries(adapter):
+                # A pool closes its connections when the last reference to it goes.
+                vars(pool).setdefault("urlopen", partial(_open_url, weakref.ref(pool)))
         return pool
 
-    adapter.get_connection_with_tls_context = get_timed_pool  # type: ignore[method-assign]
+    setattr(adapter, _POOL_GETTER, get_timed_pool)
+
+
+def has_own_retries(adapter: HTTPAdapter) -> bool:
+    return getattr(adapter.max_retries, "total", adapter.max_retries) not in (0, False)
+
+
+def _open_url(get_pool: Callable[[], Any], *arguments: Any, **options: Any) -> Any:
+    retries: Any = options.get("retries")
+    if isinstance(retries, urllib3.Retry) and not isinstance(retries, _Retry):
+        options["retries"] = copy.copy(retries)
+        options["retries"].__class__ = _add_retry_timing(options["retries"].__class__)
+    pool = get_pool()
+    return type(pool).urlopen(pool, *arguments, **options)
+
+
+@cache
+def _add_retry_timing(base: Any) -> Any:
+    return type(base.__name__, (_Retry, base), {})
+
+
+class _Retry:
+    """Makes the adapter's own `Retry` give up, as after its last try, if its wait doesn't fit into the time left."""
+
+    def increment(self, method: Any = None, url: Any = None, *arguments: Any, **options: Any) -> Any:
+        retry = super().increment(method, url, *arguments, **options)  # type: ignore[misc]
+        response = options.get("response")
+        asked_for_s = response and retry.respect_retry_after_header and retry.get_retry_after(response)
+        if (asked_for_s or retry.get_backoff_time()) < _measure_seconds_left():
+            return retry
+        reason = options.get("error") or ResponseError(f"no time is left to retry status {options['response'].status}")
+        raise MaxRetryError(options["_pool"], url, reason) from reason
+
+    def get_backoff_time(self) -> Any:
+        """With jitter, the wait may be longer than the one that `increment` saw."""
+        return min(super().get_backoff_time(), _measure_seconds_left())  # type: ignore[misc]
+
+
+def _measure_seconds_left() -> float:
+    timer = TIMER.get()
+    return timer.command.ends_at - time.monotonic() if timer else math.inf
 
 
 @cache
