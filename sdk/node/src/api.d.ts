@@ -41,6 +41,8 @@ export class Registry {
   readonly instance: string;
   /** Resolves as soon as the integration has settings, or after `waitMs` (2,000) without them. */
   integration(name: string, options?: { waitMs?: number }): Promise<Integration>;
+  /** Returns the integration at once, for modules without top-level `await`. Its first calls wait for the settings. */
+  follow(name: string): Integration;
   /** Sends a last report within two seconds, and lets the process exit. Clients keep the current settings. */
   close(): Promise<void>;
 }
@@ -50,6 +52,7 @@ export class OfflineRegistry {
   constructor(settings: Record<string, object>, options?: { mode?: Mode });
   readonly instance: string;
   integration(name: string): Promise<Integration>;
+  follow(name: string): Integration;
   /** Replaces the settings, like a new release. */
   change(name: string, settings: object): void;
   close(): Promise<void>;
@@ -65,6 +68,8 @@ export interface Integration {
   readonly refused: string | undefined;
   /** Returns a fetch for a contract. All of them share the contract's circuit breaker and rate limits. */
   http(contract: string, options?: HttpOptions): LiveFetch;
+  /** Returns a stand-in for axios itself, with its global defaults and interceptors. */
+  axios<Static extends { create(): unknown }>(axios: Static, contract: string, options: AxiosOptions & { global: true }): Static;
   /** Returns an instance of axios 1.12 or later whose own adapter sends each attempt. */
   axios<Instance>(axios: { create(): Instance }, contract: string, options?: AxiosOptions): Instance;
   topic(name: string): Topic;
@@ -87,6 +92,8 @@ export type Counters = Record<
 export interface AxiosOptions extends HttpOptions {
   /** What you would pass to `axios.create`. */
   config?: object;
+  /** Share the defaults and interceptors of axios itself, instead of creating an instance. */
+  global?: boolean;
   /** With "fetch", response types and error codes are those of axios's fetch adapter, and HTTP_PROXY is ignored. */
   adapter?: "http" | "fetch";
 }

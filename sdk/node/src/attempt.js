@@ -4,6 +4,7 @@
 /** @import { Contract } from "./api.js" */
 /** @import { PreparedRequest } from "./request.js" */
 const { promises: streams } = require("./builtins.js").stream;
+const { setImmediate } = require("./builtins.js").timers;
 const { watchAgent, watchDispatcher } = require("./connection-queue.js");
 const { borrowController, returnController } = require("./controllers.js");
 const { RedirectError, TimeoutError, isError } = require("./errors.js");
@@ -39,6 +40,8 @@ class AttemptTimer {
   #timer;
   #hasHeaders = false;
   #isStopped = false;
+  /** @type {((reason: Error) => void) | undefined} */
+  #abandon;
   /** Undefined if no time is signed. */
   loan;
   startedAt = 0;
@@ -67,6 +70,15 @@ class AttemptTimer {
     this.isQueued = false;
     clearTimeout(this.#timer);
     this.#start();
+  }
+
+  /** A sender with retries of its own may wait without looking at its signal. @param {Promise<Response>} sending */
+  limit(sending) {
+    if (!this.loan) return sending;
+    return new Promise((resolve, reject) => {
+      this.#abandon = reject;
+      sending.then(resolve, reject);
+    });
   }
 
   receiveHeaders() {
@@ -124,7 +136,10 @@ class AttemptTimer {
     const problem = this.isQueued
       ? "no connection became free in time; the request was not sent"
       : "the provider didn't respond in time";
-    this.loan?.controller.abort(new TimeoutError(`${this.#contract.name}: ${problem}`));
+    const error = new TimeoutError(`${this.#contract.name}: ${problem}`);
+    this.loan?.controller.abort(error);
+    // A sender that obeys its signal gets to report its own error first.
+    setImmediate(() => this.#abandon?.(error));
   }
 }
 
@@ -145,10 +160,11 @@ async function attempt(send, { url, init }, timer) {
   try {
     const dispatcher = watchDispatcher(init.dispatcher, timer, hasRivals);
     const agent = init.selectAgent?.(url) ?? init.agent;
-    const response = await watchAgent(agent, timer, () => redirects.fetch(url, { ...init, signal, dispatcher }));
+    const sending = watchAgent(agent, timer, () => redirects.fetch(url, { ...init, signal, dispatcher }));
+    const response = await timer.limit(sending);
     timer.receiveHeaders();
     const { status } = response;
-    const wasRedirected = init.hidesRedirects ? response.redirected : redirects.count > 0;
+    const wasRedirected = response.redirected || redirects.count > 0;
     const outcome = { status, response, redirects, wasNotHandled: status === 429 && !wasRedirected };
     if (init.stream) timer.releaseAfter(response.body);
     if (init.stream || !response.body) return outcome;

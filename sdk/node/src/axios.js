@@ -45,7 +45,10 @@ function createAxios(axios, createLiveFetch, options) {
   const needsFetch = (config) => Boolean(options.fetch || options.dispatcher || config.fetchOptions?.dispatcher);
   const instance = axios.create({ adapter: createAdapter(), ...options.config });
   instance.interceptors.request.use((/** @type {any} */ config) => {
-    if (!liveAdapters.has(config.adapter)) config.adapter = createAdapter(config.adapter);
+    if (!liveAdapters.has(config.adapter)) {
+      const isDefault = options.global && axios.getAdapter(config.adapter, config).adapterName === "http";
+      config.adapter = createAdapter(isDefault ? undefined : config.adapter);
+    }
     const ignoredOption = needsFetch(config) && CONNECTION_OPTIONS.find((name) => config[name]);
     if (ignoredOption) throw new TypeError(`${ignoredOption} has no effect together with a dispatcher or a fetch`);
     return config;
@@ -102,8 +105,7 @@ class AxiosCall {
     // Signals are slow to create.
     const controller = config.timeout > 0 || config.cancelToken ? new AbortController() : undefined;
     const cancel = () => controller?.abort();
-    const expire = () =>
-      controller?.abort(new TimeoutError(config.timeoutErrorMessage || `timeout of ${config.timeout}ms exceeded`));
+    const expire = () => controller?.abort(new TimeoutError(describeOwnTimeout(config)));
     const timer = config.timeout > 0 ? setTimeout(expire, config.timeout) : undefined;
     config.cancelToken?.subscribe(cancel);
     try {
@@ -147,6 +149,7 @@ class AxiosCall {
       redirect: config.maxRedirects === 0 ? "manual" : "follow",
       stream: config.responseType === "stream",
       senderFollowsRedirects: !this.#fetchEnv,
+      hidesRedirects: isFetchAdapter(this.#axios, this.#otherAdapter, config),
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) => selectAgent(config, url),
       keepsForm: typeof this.#otherAdapter === "function",
@@ -176,11 +179,13 @@ class AxiosCall {
       this.#request = error.request;
       throw error.code?.startsWith("ERR_FR_") ? new RedirectError(error.message, { cause: error }) : error;
     });
+    init.signal?.throwIfAborted(); // a late answer must not replace that of the next attempt
     this.#response = response;
     this.#request = response.request;
     const headers = readHeaders(this.#axios.AxiosHeaders.from(response.headers));
     const { status } = response;
-    if (this.#otherAdapter) return { status, headers, body: init.stream ? response.data : null };
+    const redirected = init.hidesRedirects;
+    if (this.#otherAdapter) return { status, headers, redirected, body: init.stream ? response.data : null };
     if (typeof response.data?.pipe !== "function") response.data = Readable.from(response.data ?? []);
     return { status, headers, body: response.data, arrayBuffer: () => this.#readBody() };
   }
@@ -279,6 +284,20 @@ function convertError(axios, config, error, request) {
   return AxiosError.from(error, error instanceof TimeoutError ? timeoutCode : error?.code, config, request);
 }
 
+/**
+ * axios's fetch adapter doesn't tell whether it has followed a redirect, and some versions ignore `maxRedirects`.
+ * @param {any} axios @param {unknown} adapter @param {any} config
+ */
+function isFetchAdapter(axios, adapter, config) {
+  if (!adapter || Object(adapter).adapterName === "http" || !globalThis.fetch) return false;
+  return axios.getAdapter(adapter, config) === axios.getAdapter("fetch", config);
+}
+
+/** @param {any} config */
+function describeOwnTimeout(config) {
+  return config.timeoutErrorMessage || `timeout of ${config.timeout}ms exceeded`;
+}
+
 /** @param {any} config @param {string} url */
 function selectAgent(config, url) {
   return url.startsWith("https:") ? (config.httpsAgent ?? https.globalAgent) : (config.httpAgent ?? http.globalAgent);
@@ -301,6 +320,8 @@ function decodeBody(bytes, { responseType, responseEncoding }) {
 
 exports.requireRecentAxios = requireRecentAxios;
 exports.createAxios = createAxios;
+exports.isFetchAdapter = isFetchAdapter;
+exports.describeOwnTimeout = describeOwnTimeout;
 exports.readBody = readBody;
 exports.convertError = convertError;
 exports.selectAgent = selectAgent;

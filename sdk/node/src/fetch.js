@@ -32,8 +32,9 @@ function createLiveFetch(integration, gate, options) {
   const send = /** @type {typeof fetch | undefined} */ (options.fetch);
   const makeCall = createCaller(integration, gate, options);
   return async (input, init = {}) => {
+    if (integration.starting) await integration.waitForStart(init.signal);
     const startedAt = performance.now();
-    const contract = selectSettings(input, init, integration.contract(gate.name), options);
+    const contract = selectSettings(input, init, integration.beginCall(gate), options);
     if (isPipedForm(init.body)) init = withStreamedForm(init);
     if (needsBuffering(input, init)) init = await withBufferedBody(input, init, contract.timeouts.totalMs);
     const request = prepare(input, init, contract, options);

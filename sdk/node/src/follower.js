@@ -5,6 +5,7 @@
 /** @import { Remote } from "./remote.js" */
 /** @import { SignedRelease, VerifiedRelease } from "./verification.js" */
 const { describe } = require("./errors.js");
+const { OverrideWatch } = require("./override-end.js");
 const { StatusError, getRequestedWaitMs } = require("./remote.js");
 const { Schedule } = require("./schedule.js");
 const store = require("./store.js");
@@ -44,6 +45,7 @@ class Follower {
     this.#keys = new Map(Object.entries(options.publicKeys ?? {}));
     this.#loaded = this.#load(options.bootstrapDir).then(() => this.#load(options.cacheDir));
     this.schedule = new Schedule(() => this.#poll(), options.clock);
+    this.override = new OverrideWatch(integration, options.clock, () => this.schedule.runWithin(0));
   }
 
   /** @param {number} ms */
@@ -63,9 +65,11 @@ class Follower {
     await this.#loaded;
     this.schedule.pause(MIN_GAP_MS);
     try {
-      const signedRelease = await this.#remote.fetchRelease(this.integration.name, this.#current?.etag);
+      const { name } = this.integration;
+      const { signedRelease, clockOffsetMs } = await this.#remote.fetchRelease(name, this.#current?.etag);
       this.isServed = true;
-      if (signedRelease) await this.#receive(signedRelease);
+      if (signedRelease) await this.#receive(signedRelease, clockOffsetMs);
+      this.override.confirm(clockOffsetMs);
       if (!this.#isConfirmed) this.integration.reportSoon();
       this.#isConfirmed = true;
       this.integration.problem = undefined;
@@ -83,6 +87,7 @@ class Follower {
     const reason = describe(error).slice(0, 500);
     if (reason !== this.integration.problem) this.integration.warn(`the settings can't be updated: ${reason}`);
     this.integration.problem = reason;
+    this.override.noteCutOff();
     if (error instanceof RefusedRelease && error.release)
       this.integration.setRefusal({ release: error.release, reason });
     if (error instanceof StatusError && error.isUnauthorized) this.#markReady();
@@ -91,15 +96,15 @@ class Follower {
     this.schedule.runWithin(waitMs);
   }
 
-  /** @param {SignedRelease} signedRelease */
-  async #receive(signedRelease) {
+  /** @param {SignedRelease} signedRelease @param {number | undefined} clockOffsetMs */
+  async #receive(signedRelease, clockOffsetMs) {
     const { publicKeys, cacheDir } = this.#options;
     let key = this.#keys.get(signedRelease.keyId);
     if (!key && !publicKeys && signedRelease.keyId) key = await this.#remote.fetchPublicKey(signedRelease.keyId);
     const { etag } = this.#apply(signedRelease, key);
     this.#keys.set(signedRelease.keyId, key);
     if (!cacheDir) return;
-    await store.save(cacheDir, this.integration.name, { ...signedRelease, key, etag }).catch((error) => {
+    await store.save(cacheDir, this.integration.name, { ...signedRelease, key, etag, clockOffsetMs }).catch((error) => {
       this.integration.warn(`the settings can't be saved: ${describe(error)}`);
     });
   }
@@ -110,6 +115,7 @@ class Follower {
       const storedRelease = folder && (await store.load(folder, this.integration.name));
       if (!storedRelease) return;
       this.#apply(storedRelease, this.#options.publicKeys ? this.#keys.get(storedRelease.keyId) : storedRelease.key);
+      this.override.noteCutOff(storedRelease.clockOffsetMs);
     } catch (error) {
       this.integration.warn(`the settings in ${folder} are not used: ${describe(error)}`);
     }
@@ -121,7 +127,10 @@ class Follower {
     const { name, mode } = this.integration;
     const next = verifyRelease(signedRelease, { key, integration: name, instance, mode });
     if (this.#current) requireSuccessor(next, this.#current, this.#isConfirmed);
-    if (next.etag !== this.#current?.etag) this.integration.apply(next.settings);
+    if (next.etag !== this.#current?.etag) {
+      this.override.watch(next);
+      this.integration.apply(next.settings);
+    }
     this.#current = next;
     return next;
   }

@@ -6,11 +6,16 @@ const { createAxios, requireRecentAxios } = require("./axios.js");
 const { NoSettingsError, describe } = require("./errors.js");
 const { createCaller, createLiveFetch } = require("./fetch.js");
 const { Gate } = require("./gate.js");
+const { checkGlobalOptions, createGlobalAxios } = require("./global-axios.js");
 const { buildBlankSettings } = require("./settings.js");
 const { createPlainAxios, createSignedAxios } = require("./signed-axios.js");
 const { createPlainFetch, createSignedFetch } = require("./signed-fetch.js");
+const { waitAtMost } = require("./timing.js");
 
 const MAX_RESOLVED_ATTEMPTS = 10_000;
+const MAX_REPORTED_CONTRACTS = 50;
+const MAX_CONTRACT_NAME_LENGTH = 100;
+const START_WAIT_MS = 2_000;
 
 /** @typedef {{ release: number, reason: string }} Refusal */
 
@@ -31,6 +36,8 @@ class Integration {
   #listeners = new Set();
   /** @type {string | undefined} */
   problem;
+  /** @type {Promise<unknown> | undefined} the first request for settings, if nobody has awaited it */
+  starting;
   /** @type {number[]} */
   resolvedAttempts = [];
 
@@ -70,6 +77,29 @@ class Integration {
 
   /** @param {any} axios @param {string} contract @param {api.AxiosOptions} options */
   axios(axios, contract, options = {}) {
+    if (!options.global) return this.#createAxios(axios, contract, options);
+    checkGlobalOptions(options);
+    const isIdle = this.mode === "off" && !options.credentials && !options.dispatcher && !options.fetch;
+    return isIdle ? axios : createGlobalAxios(axios, this.#createAxios(axios, contract, options));
+  }
+
+  /** An aborted call goes on, to fail in its client's own way. @param {AbortSignal | null} [signal] */
+  async waitForStart(signal) {
+    if (this.starting) await waitAtMost(this.starting, START_WAIT_MS, signal).catch(() => {});
+  }
+
+  /** Returns a contract's settings. If those in use lack it, the call counts as failed. @param {Gate} gate */
+  beginCall(gate) {
+    try {
+      return this.contract(gate.name);
+    } catch (error) {
+      if (this.hasSettings) gate.countCall(true, 0);
+      throw error;
+    }
+  }
+
+  /** @param {any} axios @param {string} contract @param {api.AxiosOptions} options */
+  #createAxios(axios, contract, options) {
     const gate = this.#getGate(contract);
     const { credentials, dispatcher, fetch, adapter = "http" } = options;
     const needsOwnAdapter = this.mode === "full" || credentials || dispatcher || fetch || adapter !== "http";
@@ -157,8 +187,7 @@ class Integration {
   report(fields, isLast = false) {
     const releaseSettings = this.#settings?.release ? this.#settings : undefined;
     const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
-    /** @param {(gate: Gate) => object} read */
-    const byContract = (read) => Object.fromEntries(gates.map((gate) => [gate.name, read(gate)]));
+    const countedGates = [...gates, ...this.#listLostGates()].slice(0, MAX_REPORTED_CONTRACTS);
     const sharingGates = gates.filter((gate) => gate.hasSharedLimits);
     const shares = sharingGates.map((gate) => [gate.name, { ...gate.reportShare(), is_last: isLast }]);
     return {
@@ -166,10 +195,17 @@ class Integration {
       content_hash: releaseSettings?.contentHash ?? null,
       applied_at: releaseSettings ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
-      breakers: byContract((gate) => gate.reportBreaker(fields)),
-      counters: byContract((gate) => gate.report(fields)),
+      breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker(fields)])),
+      counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.report(fields)])),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };
+  }
+
+  /** Returns the called contracts that the settings lack, unless the registry would refuse their names. */
+  #listLostGates() {
+    const calledGates = [...this.#gates.values()].filter(({ name, counters }) => name && counters.calls > 0);
+    const lostGates = calledGates.filter(({ name }) => !this.#settings?.contracts.has(name));
+    return lostGates.filter(({ name }) => name.length <= MAX_CONTRACT_NAME_LENGTH);
   }
 
   /** Uses the shares that the registry returned for this integration's contracts. @param {any} answers */
@@ -203,4 +239,5 @@ class Integration {
   }
 }
 
+exports.START_WAIT_MS = START_WAIT_MS;
 exports.Integration = Integration;

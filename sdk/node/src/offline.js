@@ -22,6 +22,11 @@ class OfflineRegistry {
     return this.#getOrCreate(name);
   }
 
+  /** @param {string} name */
+  follow(name) {
+    return this.#getOrCreate(name);
+  }
+
   /** @param {string} name @param {object} settings */
   change(name, settings) {
     this.#getOrCreate(name).apply({ ...parseDefaults(name, settings, this.#mode), release: ++this.#release });

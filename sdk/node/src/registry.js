@@ -5,7 +5,7 @@ const { randomBytes } = require("./builtins.js").crypto;
 const { hostname } = require("./builtins.js").os;
 const { sendAtExit } = require("./exit.js");
 const { Follower } = require("./follower.js");
-const { Integration } = require("./integration.js");
+const { Integration, START_WAIT_MS } = require("./integration.js");
 const { publishMetrics } = require("./metrics.js");
 const { chooseMode } = require("./modes.js");
 const { Remote } = require("./remote.js");
@@ -53,11 +53,22 @@ class Registry {
   }
 
   /** @param {string} name */
-  async integration(name, { waitMs = 2_000 } = {}) {
-    if (this.#options.mode === "off") return Object.assign(this.#create(name), { problem: "the mode is off" });
-    const follower = this.#followers.get(name) ?? this.#follow(name);
+  async integration(name, { waitMs = START_WAIT_MS } = {}) {
+    if (this.#options.mode === "off") return this.follow(name);
+    const follower = this.#followers.get(name) ?? this.#addFollower(name);
     await follower.waitForSettings(waitMs);
     return follower.integration;
+  }
+
+  /** @param {string} name */
+  follow(name) {
+    if (this.#options.mode === "off") return Object.assign(this.#create(name), { problem: "the mode is off" });
+    const known = this.#followers.get(name);
+    if (known) return known.integration;
+    const follower = this.#addFollower(name);
+    const { integration } = follower;
+    integration.starting = follower.waitForSettings(START_WAIT_MS).then(() => (integration.starting = undefined));
+    return integration;
   }
 
   close() {
@@ -67,7 +78,10 @@ class Registry {
   /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */
   async pollIfDue() {
     await this.#tokenCheck.runIfDue();
-    for (const follower of this.#followers.values()) await follower.schedule.runIfDue();
+    for (const follower of this.#followers.values()) {
+      await follower.override.schedule.runIfDue();
+      await follower.schedule.runIfDue();
+    }
   }
 
   /** @param {string} name */
@@ -83,7 +97,7 @@ class Registry {
   }
 
   /** @param {string} name */
-  #follow(name) {
+  #addFollower(name) {
     const integration = this.#create(name);
     const follower = new Follower(integration, this.#remote, this.#options);
     follower.schedule.runWithin(0);
@@ -98,6 +112,7 @@ class Registry {
 
   async #shutDown() {
     for (const endMetrics of this.#metricEnders) endMetrics();
+    for (const follower of this.#followers.values()) follower.override.schedule.stop();
     const running = Promise.all(this.#listSchedules().map((schedule) => schedule.stop()));
     if (this.#options.report !== false) await this.#reporter.close();
     this.#cancelExitReport();

@@ -61,21 +61,25 @@ class Remote {
   }
 
   /**
-   * Returns the release in force, or nothing if the ETag is current.
-   * @param {string} integration @param {string | undefined} etag @returns {Promise<SignedRelease | undefined>}
+   * Returns the release in force unless the ETag is current, and how far the registry's clock is ahead of this one.
+   * @param {string} integration @param {string | undefined} etag
+   * @returns {Promise<{ signedRelease?: SignedRelease, clockOffsetMs?: number }>}
    */
   fetchRelease(integration, etag) {
     return this.request(
       `settings/${integration}`,
       { headers: etag ? { "if-none-match": etag } : {} },
       async (response) => {
-        if (response.status === 304 && etag) return undefined;
-        return {
+        const date = Date.parse(response.headers.get("date") ?? "");
+        const clockOffsetMs = date ? date - Date.now() : undefined;
+        if (response.status === 304 && etag) return { clockOffsetMs };
+        const signedRelease = {
           body: await readJsonBytes(response),
           keyId: response.headers.get("x-settings-key-id") ?? "",
           signature: response.headers.get("x-settings-signature") ?? "",
           origin: this.origin,
         };
+        return { signedRelease, clockOffsetMs };
       },
     );
   }

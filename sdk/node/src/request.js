@@ -5,7 +5,7 @@
 const { randomUUID } = require("./builtins.js").crypto;
 const { copyBody, encodeForm, isForm } = require("./bodies.js");
 const { NoSettingsError, TimeoutError } = require("./errors.js");
-const { SAFE_METHODS, selectOperation } = require("./operations.js");
+const { SAFE_METHODS, selectOperation, selectWithoutAddress } = require("./operations.js");
 const { toNativeSignal } = require("./signals.js");
 
 // Stands for an address that only the sender knows, such as a socket or a mock. Nothing is sent to it.
@@ -42,10 +42,11 @@ function isRequest(input) {
 function selectSettings(input, init, contract, options) {
   if (!contract.operations?.length) return contract;
   const endpoint = options.baseUrl ?? contract.endpoint;
-  const url = resolve(isRequest(input) ? input.url : String(input), endpoint);
-  if (!url) return contract;
+  const target = isRequest(input) ? input.url : String(input);
+  const url = resolve(target, endpoint);
   const method = (init.method ?? (isRequest(input) ? input.method : "GET")).toUpperCase();
-  return selectOperation(contract, method, new URL(url).pathname, endpoint && new URL(endpoint).pathname);
+  if (!url) return selectWithoutAddress(contract, method, target.replace(/^\/?/, "/").replace(/[?#].*/, ""));
+  return selectOperation(contract, method, new URL(url), endpoint);
 }
 
 /** Whether the body can only be read once. @param {string | URL | Request} input @param {CallOptions} init */

@@ -1,5 +1,10 @@
 "use strict";
 
+const { AsyncResource } = require("./builtins.js").asyncHooks;
+
+// A timer keeps the AsyncLocalStorage of whoever sets it, which may be one user's call.
+const background = new AsyncResource("integration-registry");
+
 /** Runs a task at the earliest time it was requested for, and never twice at once. */
 class Schedule {
   #task;
@@ -52,7 +57,8 @@ class Schedule {
   #setTimer() {
     clearTimeout(this.#timer);
     if (this.#isStopped || this.#dueAt === Infinity) return;
-    this.#timer = setTimeout(() => this.runIfDue(), Math.max(0, this.#getRemainingMs()));
+    const delayMs = Math.max(0, this.#getRemainingMs());
+    this.#timer = background.runInAsyncScope(() => setTimeout(() => this.runIfDue(), delayMs));
   }
 }
 

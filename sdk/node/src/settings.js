@@ -49,6 +49,23 @@ function parseRelease(document, instance, mode) {
 }
 
 /**
+ * Returns what follows a release's override, or nothing if the release doesn't say, or if that can't be used.
+ * @param {unknown} document @param {api.Mode} mode
+ */
+function parseOverrideEnd(document, mode) {
+  try {
+    const release = new Fields(document);
+    const override = release.object("override");
+    const { contracts } = parseContent(override.object("afterwards"), true, mode);
+    const publishedAt = Date.parse(release.text("published_at") ?? "");
+    const expiresAt = Date.parse(override.text("expires_at") ?? "");
+    return contracts.size && publishedAt && expiresAt ? { contracts, publishedAt, expiresAt } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
  * The limits of defaults are never shared, because only a registry can give out shares.
  * @param {string} integration @param {unknown} document @param {api.Mode} mode @returns {api.Settings}
  */
@@ -206,4 +223,5 @@ exports.FINAL_ACTIONS = FINAL_ACTIONS;
 exports.RETRY_ACTIONS = RETRY_ACTIONS;
 exports.REFRESH_ACTION = REFRESH_ACTION;
 exports.parseRelease = parseRelease;
+exports.parseOverrideEnd = parseOverrideEnd;
 exports.parseDefaults = parseDefaults;

@@ -4,7 +4,15 @@
 /** @import * as api from "./api.js" */
 /** @import { Caller } from "./fetch.js" */
 /** @import { Integration } from "./integration.js" */
-const { convertError, decodeBody, readBody, readHeaders, selectAgent } = require("./axios.js");
+const {
+  convertError,
+  decodeBody,
+  describeOwnTimeout,
+  isFetchAdapter,
+  readBody,
+  readHeaders,
+  selectAgent,
+} = require("./axios.js");
 const { isPipedForm, pipeToStream } = require("./bodies.js");
 const { RedirectError, TimeoutError } = require("./errors.js");
 const { listAddedHeaders, prepareSigned, resolve, selectSettings, withBufferedBody } = require("./request.js");
@@ -28,8 +36,10 @@ function createSignedAxios(axios, integration, name, makeCall, options) {
   const wrapAdapter = (defaults) => {
     const ownAdapter = defaults.adapter;
     if (liveAdapters.has(ownAdapter)) return defaults;
-    defaults.adapter = (/** @type {any} */ config) =>
-      new SignedCall(axios, config, ownAdapter).run(integration.contract(name), makeCall);
+    defaults.adapter = async (/** @type {any} */ config) => {
+      if (integration.starting) await integration.waitForStart(config.signal);
+      return new SignedCall(axios, config, ownAdapter).run(integration.contract(name), makeCall);
+    };
     liveAdapters.add(defaults.adapter);
     return defaults;
   };
@@ -43,6 +53,7 @@ class SignedCall {
   #axios;
   #config;
   #adapter;
+  #attempts = 0;
   /** @type {any} */
   #response;
   /** @type {any} */
@@ -71,7 +82,7 @@ class SignedCall {
         const attemptConfig = { ...config, baseURL, data: attempt.body, signal: attempt.signal ?? undefined };
         const addedHeaders = listAddedHeaders(request);
         if (addedHeaders.length) attemptConfig.headers = config.headers.concat(Object.fromEntries(addedHeaders));
-        return this.#send(attemptConfig, contract);
+        return this.#send(attemptConfig, contract, attempt.hidesRedirects);
       };
       await makeCall(contract, request, send, startedAt);
     } catch (error) {
@@ -98,7 +109,7 @@ class SignedCall {
       body: buffersBody ? pipeToStream(config.data) : config.data,
       signal: config.signal,
       stream: config.responseType === "stream",
-      hidesRedirects: config.maxRedirects !== 0,
+      hidesRedirects: config.maxRedirects !== 0 || isFetchAdapter(this.#axios, this.#adapter, config),
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) => selectAgent(config, url),
       keepsForm: this.#adapter.adapterName !== "http",
@@ -109,9 +120,9 @@ class SignedCall {
 
   /**
    * Sends one attempt, and returns the part of a Response that the policy reads.
-   * @param {any} attemptConfig @param {api.Contract} contract @returns {Promise<any>}
+   * @param {any} attemptConfig @param {api.Contract} contract @param {boolean} hidesRedirects @returns {Promise<any>}
    */
-  async #send(attemptConfig, contract) {
+  async #send(attemptConfig, contract, hidesRedirects) {
     const { responseType, validateStatus } = this.#config;
     const isStreamed = responseType === "stream";
     // Only a stream shows when the headers arrive, which ends the read timeout.
@@ -123,9 +134,14 @@ class SignedCall {
       return !validateStatus || validateStatus(status);
     };
     this.#error = undefined;
+    const attempt = ++this.#attempts;
     try {
-      this.#response = await this.#adapter(attemptConfig);
+      const response = await this.#adapter(attemptConfig);
+      // An adapter that ignores its signal may answer when the next attempt is under way.
+      if (attempt < this.#attempts) return undefined;
+      this.#response = response;
     } catch (/** @type {any} */ error) {
+      if (attempt < this.#attempts) return undefined;
       if (!isAnswered || !error.response) throw this.#fail(error);
       this.#error = error;
       this.#response = error.response;
@@ -134,15 +150,24 @@ class SignedCall {
     return {
       status,
       headers: readHeaders(this.#axios.AxiosHeaders.from(headers)),
-      redirected: request?._redirectable?._redirectCount !== 0,
+      redirected: hidesRedirects && request?._redirectable?._redirectCount !== 0,
       body: isStreamed ? data : NO_BYTES,
       arrayBuffer: () => (readsBody ? this.#readBody() : NO_BYTES),
     };
   }
 
   async #readBody() {
+    const config = this.#config;
+    const { data, request } = this.#response;
+    // axios stops watching its own timeout once it has handed over a stream.
+    if (config.timeout > 0) {
+      request.once("timeout", () => {
+        data.destroy(convertError(this.#axios, config, new TimeoutError(describeOwnTimeout(config)), request));
+        request.destroy();
+      });
+    }
     try {
-      this.#response.data = decodeBody(await readBody(this.#axios, this.#config, this.#response), this.#config);
+      this.#response.data = decodeBody(await readBody(this.#axios, config, this.#response), config);
       return NO_BYTES;
     } catch (error) {
       throw this.#fail(error);

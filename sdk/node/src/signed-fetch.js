@@ -21,6 +21,7 @@ const {
  */
 function createSignedFetch(integration, name, makeCall, options) {
   return async (input, callerInit) => {
+    if (integration.starting) await integration.waitForStart(callerInit?.signal);
     const startedAt = performance.now();
     let init = callerInit ?? {};
     const contract = selectSettings(input, init, integration.contract(name), options);

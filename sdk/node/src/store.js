@@ -8,7 +8,7 @@ const { join } = require("./builtins.js").path;
 
 const FORMAT = 1;
 
-/** @typedef {SignedRelease & { key: string | undefined, etag: string }} StoredRelease */
+/** @typedef {SignedRelease & { key: string | undefined, etag: string, clockOffsetMs?: number }} StoredRelease */
 
 /** @param {string} folder @param {string} integration @returns {Promise<StoredRelease | undefined>} */
 async function load(folder, integration) {
@@ -16,20 +16,21 @@ async function load(folder, integration) {
     if (error.code !== "ENOENT") throw error;
   });
   if (text === undefined) return undefined;
-  const { format, body, etag, key_id: keyId, signature, keys, origin } = JSON.parse(text);
+  const { format, body, etag, key_id: keyId, signature, keys, origin, clock_offset_s: offset } = JSON.parse(text);
   if (format !== FORMAT) throw new Error("the file has an unknown format");
-  return { body: Buffer.from(body), etag, keyId, signature, key: keys[keyId], origin };
+  const clockOffsetMs = Number.isFinite(offset) ? offset * 1_000 : undefined;
+  return { body: Buffer.from(body), etag, keyId, signature, key: keys[keyId], origin, clockOffsetMs };
 }
 
 /** Replaces the file atomically. @param {string} folder @param {string} integration @param {StoredRelease} release */
-async function save(folder, integration, { body, etag, keyId, signature, key, origin }) {
+async function save(folder, integration, { body, etag, keyId, signature, key, origin, clockOffsetMs }) {
   const content = { format: FORMAT, origin, etag, key_id: keyId, signature, keys: { [keyId]: key }, body: `${body}` };
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const temporary = join(folder, `.${integration}.${randomUUID()}.tmp`);
   try {
     const file = await open(temporary, "wx", 0o600);
     try {
-      await file.writeFile(JSON.stringify(content));
+      await file.writeFile(JSON.stringify({ ...content, clock_offset_s: (clockOffsetMs ?? 0) / 1_000 }));
       await file.sync();
     } finally {
       await file.close();

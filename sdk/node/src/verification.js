@@ -4,10 +4,11 @@
 /** @import { Mode, Settings } from "./api.js" */
 const { createHash, createPublicKey, verify } = require("./builtins.js").crypto;
 const { describe } = require("./errors.js");
-const { parseRelease } = require("./settings.js");
+const { parseOverrideEnd, parseRelease } = require("./settings.js");
 
 /** @typedef {{ body: Buffer, keyId: string, signature: string, origin: string }} SignedRelease */
-/** @typedef {{ settings: Settings, etag: string, origin: string }} VerifiedRelease */
+/** @typedef {ReturnType<typeof parseOverrideEnd>} OverrideEnd */
+/** @typedef {{ settings: Settings, etag: string, origin: string, overrideEnd: OverrideEnd }} VerifiedRelease */
 
 class RefusedRelease extends Error {
   /** @param {string} reason @param {number | undefined} release */
@@ -25,11 +26,12 @@ class RefusedRelease extends Error {
 function verifyRelease(signedRelease, { key, integration, instance, mode }) {
   try {
     requireSignature(signedRelease, key);
-    const settings = parseRelease(JSON.parse(signedRelease.body.toString()), instance, mode);
+    const document = JSON.parse(signedRelease.body.toString());
+    const settings = parseRelease(document, instance, mode);
     if (settings.integration !== integration) throw new Error(`these are the settings of ${settings.integration}`);
     // Proxies change or remove the ETag, so it is computed as the registry does.
     const etag = `"${settings.release}-${createHash("sha256").update(signedRelease.body).digest("hex")}"`;
-    return { settings, etag, origin: signedRelease.origin };
+    return { settings, etag, origin: signedRelease.origin, overrideEnd: parseOverrideEnd(document, mode) };
   } catch (error) {
     throw new RefusedRelease(describe(error), readClaimedNumber(signedRelease.body));
   }
