@@ -163,13 +163,14 @@ def test_one_person_calls_a_provider_after_four_screens_and_ten_inputs(
     assert '"timeouts":{"total_ms":3000}' in run_in_shell(shell)
     page.get_by_text("Python", exact=True).click()
     python = page.locator("#python").inner_text()
-    assert run_in_shell(f'{shell}\nPYTHONPATH=sdk/python/src "$0" -c "$1"', sys.executable, python).endswith("200\n")
+    shell += f'\nexport PYTHONPATH="$PWD/sdk/python/src"\ncd "{tmp_path}"'
+    assert run_in_shell(f'{shell}\n"$0" -c "$1"', sys.executable, python).endswith("200\n")
     assert provider.paths == ["/v1/"]
     assert (len(screens), len(inputs)) == (4, 10), (screens, inputs)
 
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
-    script = tmp_path / "first.mjs"
+    script = tmp_path / "first.cjs"
     expect(page.locator("#first-report")).to_contain_text("in the mode signed. 1 call was counted", timeout=20_000)
     page.get_by_text("Node.js", exact=True).click()
     script.write_text(page.locator("#node").inner_text())

@@ -14,7 +14,7 @@ from tests.sdk.languages import require_java, require_node, run_command
 
 SCRIPTS = [block.text.strip() for block in BLOCKS if block.page == "services/install.md"]
 EXAMPLE_URL = "https://registry.example.com"
-FIRST_PROGRAMS = {"python": ("first.py", "venv/bin/python first.py"), "node": ("first.mjs", "node first.mjs")}
+FIRST_PROGRAMS = {"python": ("first.py", "venv/bin/python first.py"), "node": ("first.cjs", "node first.cjs")}
 
 
 @pytest.fixture
