@@ -61,7 +61,7 @@ final class AsyncCall<T> {
     if (!call.isDone()) {
       CompletableFuture<Void> pause = call.pause();
       result.whenComplete((response, error) -> pause.complete(null)); // a cancelled call gives up its place
-      pause.thenRunAsync(this::attempt, Threads.WORKERS);
+      pause.thenRunAsync(this::attempt, Threads.FRESH);
       return;
     }
     HttpResponse<T> response = call.result();

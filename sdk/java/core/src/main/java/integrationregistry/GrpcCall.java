@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** A unary gRPC call with all its attempts. Its listener only hears of the last one. */
@@ -119,6 +120,15 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     }
   }
 
+  /** A blocking stub's executor is its caller's thread, so that later interceptors see the caller's thread-locals. */
+  private void sendLater() {
+    try {
+      Objects.<Executor>requireNonNullElse(options.getExecutor(), Runnable::run).execute(this::send);
+    } catch (RejectedExecutionException e) {
+      abort(Status.CANCELLED.withCause(e));
+    }
+  }
+
   private void startAttempt() {
     progress.startAttempt();
     long nanos = Math.min(progress.attemptNanos(), contract.timeouts().read().toNanos());
@@ -179,7 +189,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
 
   private void proceed() {
     if (!progress.isDone()) {
-      progress.pause().thenRunAsync(this::send, Threads.WORKERS);
+      progress.pause().thenRunAsync(this::sendLater, Threads.FRESH);
       return;
     }
     close();

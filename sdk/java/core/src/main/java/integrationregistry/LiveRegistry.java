@@ -41,7 +41,7 @@ final class LiveRegistry implements Registry {
     tokenCheck = new Schedule(this::checkToken, builder.clockMs);
     sendsReports = builder.report;
     // The hook doesn't close the registry, because other hooks may still be finishing requests.
-    exitHook = new Thread(reporter::sendLastReport, "integration-registry-exit");
+    exitHook = Threads.newDaemonThread(reporter::sendLastReport);
     if (sendsReports) {
       changeHooks(Runtime.getRuntime()::addShutdownHook);
     } else {

@@ -13,6 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** The daemon threads that all registries and clients share. They end when they are idle. */
 final class Threads {
   static final ExecutorService WORKERS = Executors.newCachedThreadPool(Threads::newDaemonThread);
+  /** For a later attempt, whose interceptors must not see what another call's code has left in a pooled thread. */
+  static final Executor FRESH = task -> newDaemonThread(task).start();
+
   private static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1, Threads::newDaemonThread);
   private static final AtomicBoolean HAS_PLACEHOLDER = new AtomicBoolean();
 
@@ -37,8 +40,10 @@ final class Threads {
     return new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads::newDaemonThread);
   }
 
-  private static Thread newDaemonThread(Runnable task) {
-    var thread = new Thread(task, "integration-registry");
+  /** The thread inherits no thread-locals, which may say who the creator's user is. */
+  static Thread newDaemonThread(Runnable task) {
+    var thread = new Thread(null, task, "integration-registry", 0, false);
+    thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
     thread.setDaemon(true);
     return thread;
   }
