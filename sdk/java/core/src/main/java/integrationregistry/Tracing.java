@@ -1,5 +1,6 @@
 package integrationregistry;
 
+import integrationregistry.internal.Libraries;
 import java.util.HexFormat;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -14,7 +15,7 @@ public final class Tracing implements AutoCloseable {
   private static final Pattern TRACEPARENT =
       Pattern.compile("(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})[0-9a-f]{16}-([0-9a-f]{2})(-.*)?");
   private static final Pattern PRINTABLE = Pattern.compile("[ -~]+");
-  private static final boolean HAS_OPEN_TELEMETRY = isPresent("io.opentelemetry.api.trace.Span");
+  private static final boolean HAS_OPEN_TELEMETRY = Libraries.hasClass("io.opentelemetry.api.trace.Span");
   private static final Tracing NONE = new Tracing(null, null, null, null);
   private static final ThreadLocal<Tracing> CURRENT = ThreadLocal.withInitial(() -> NONE);
 
@@ -65,15 +66,6 @@ public final class Tracing implements AutoCloseable {
     setter.accept("traceparent", "00-" + trace + "-" + generateHex() + (isSampled ? "-01" : "-00"));
     if (incoming.tracestate != null) {
       setter.accept("tracestate", incoming.tracestate);
-    }
-  }
-
-  private static boolean isPresent(String className) {
-    try {
-      Class.forName(className);
-      return true;
-    } catch (ClassNotFoundException e) {
-      return false;
     }
   }
 
