@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts a time limit on blocking work. The work runs in another thread, because a socket can't be ended on time. */
+/** Puts a time limit on reading a body. It is read in another thread, because most streams ignore an interrupt. */
 final class Blocking {
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
 

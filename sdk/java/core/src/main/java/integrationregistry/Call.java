@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,8 @@ final class Call<T> implements AutoCloseable {
   final boolean mayResend;
   /** Whether the response is handed over before its body, whose reader then counts the call. */
   boolean isStreamed;
+  /** Whether another client's transport may have followed a redirect in the last attempt. Null if the JDK's sends. */
+  BooleanSupplier transportRedirectCheck;
 
   private final HttpClient client;
   /** Null unless the call's operation states whether it is idempotent. */
@@ -68,7 +71,7 @@ final class Call<T> implements AutoCloseable {
     this.credentials = credentials;
     Contract common = settings.contract(gate.contract);
     String base = baseUrl == null ? common.endpoint() : baseUrl;
-    Optional<Contract.Operation> operation = findOperation(common, original, base);
+    Optional<Contract.Operation> operation = OperationMatcher.select(common, original, baseUrl);
     contract = operation.map(common::with).orElse(common);
     isIdempotentOperation = operation.map(Contract.Operation::idempotent).orElse(null);
     // The JDK sets this timeout for a whole client, so an operation can't have its own.
@@ -113,14 +116,6 @@ final class Call<T> implements AutoCloseable {
     return follows && credentials != null ? Redirects.FOLLOW : Redirects.RETURN;
   }
 
-  private static Optional<Contract.Operation> findOperation(Contract contract, HttpRequest request, String base) {
-    if (contract.operations().isEmpty()) {
-      return Optional.empty();
-    }
-    String basePath = base == null ? "" : URI.create(base).getRawPath();
-    return contract.operationFor(request.method(), request.uri().getRawPath(), basePath);
-  }
-
   boolean isDone() {
     return progress.isDone();
   }
@@ -157,7 +152,7 @@ final class Call<T> implements AutoCloseable {
     HttpRequest attempt = startAttempt();
     BodyHandler<T> limitedHandler = limitBody(handler);
     if (needsTimer()) {
-      return Blocking.run(() -> client.send(attempt, limitedHandler), progress.attemptNanos());
+      return Alarm.run(() -> client.send(attempt, limitedHandler), progress.attemptNanos(), () -> {});
     }
     return client.send(attempt, limitedHandler);
   }
@@ -178,12 +173,13 @@ final class Call<T> implements AutoCloseable {
   }
 
   CompletableFuture<HttpResponse<T>> sendAttempt(Transport<T> transport) {
+    transportRedirectCheck = transport::mayBeRedirected;
     return TransportAttempt.start(transport, startAttempt(), this);
   }
 
   /** The JDK starts a request's timeout again for each redirect that it follows. */
   private boolean needsTimer() {
-    return contract.timeouts().limitsBody() && client.followRedirects() != HttpClient.Redirect.NEVER;
+    return contract.timeouts().limitsBody() && followsRedirects();
   }
 
   void forbidResending() {
@@ -223,10 +219,10 @@ final class Call<T> implements AutoCloseable {
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {
       wasRefreshed = true;
       credentials.token.renew(bearer);
-      if (!canResend()) {
+      if (!canResend() || (!isRepeatable && mayBeRedirected())) {
         progress.finish();
       }
-    } else if (CallProgress.isRetryable(action, isListed) && (isRepeatable || status == 429)) {
+    } else if (CallProgress.isRetryable(action, isListed) && (isRepeatable || (status == 429 && !mayBeRedirected()))) {
       retry(Backoff.retryAfterMs(newResponse.headers()));
     } else {
       progress.finish();
@@ -331,9 +327,27 @@ final class Call<T> implements AutoCloseable {
     return isShorter && !progress.hasHeaders() && measureAttemptNanos() >= headersNanos * 0.9;
   }
 
+  /** A write that was redirected may have been carried out, whatever happens at the redirect's target. */
+  private boolean mayBeRedirected() {
+    if (redirects.hasFollowed()) {
+      return true;
+    }
+    if (transportRedirectCheck != null) {
+      return transportRedirectCheck.getAsBoolean();
+    }
+    if (response != null) {
+      return response.previousResponse().isPresent();
+    }
+    return followsRedirects();
+  }
+
+  boolean followsRedirects() {
+    return client.followRedirects() != HttpClient.Redirect.NEVER;
+  }
+
   private boolean wasNotSent(IOException failure) {
-    if (client.followRedirects() != HttpClient.Redirect.NEVER) {
-      return false; // the connection may be that of a redirect, after the request was carried out
+    if (mayBeRedirected()) {
+      return false;
     }
     // The request's own timeout may also be reported as a connect timeout, and can race with sending.
     boolean isEarly = measureAttemptNanos() < Math.min(headersNanos, progress.attemptNanos()) * 0.9;

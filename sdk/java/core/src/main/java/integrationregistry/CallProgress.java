@@ -30,8 +30,8 @@ final class CallProgress {
   private final Contract contract;
   private final Gate gate;
   private final long startedAt = System.nanoTime();
-  private final long deadline;
-  private final boolean isDeadlineCallers;
+  private long deadline;
+  private boolean isDeadlineCallers;
 
   /** The place in the queue of a limit, or null. */
   private CompletableFuture<Void> ticket;
@@ -58,6 +58,14 @@ final class CallProgress {
     this.gate = gate;
     deadline = startedAt + Math.min(callerNanos, contract.timeouts().total().toNanos());
     isDeadlineCallers = callerNanos < contract.timeouts().total().toNanos();
+  }
+
+  /** Ends the call at this value of System.nanoTime() at the latest. */
+  void shorten(long callersDeadline) {
+    if (callersDeadline - deadline < 0) {
+      deadline = callersDeadline;
+      isDeadlineCallers = true;
+    }
   }
 
   boolean isDone() {

@@ -170,6 +170,11 @@ public final class LiveHttpClient extends HttpClient {
     }
   }
 
+  Duration findTotal(HttpRequest request) {
+    Contract contract = integration.settingsFor(gate.contract).contract(gate.contract);
+    return OperationMatcher.select(contract, request, baseUrl).map(contract::with).orElse(contract).timeouts().total();
+  }
+
   private <T> Call<T> newCall(HttpRequest request) {
     Settings settings = integration.settingsFor(gate.contract);
     return new Call<>(request, settings, gate, connections, credentials, baseUrl, redirects, mode());

@@ -1,6 +1,8 @@
 package integrationregistry;
 
 import integrationregistry.Contract.Operation;
+import java.net.URI;
+import java.net.http.HttpRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,6 +19,67 @@ final class OperationMatcher {
       Comparator.comparingInt(OperationMatcher::rankRepeats).thenComparingInt(other -> other.retry().maxRetries());
 
   private OperationMatcher() {}
+
+  /** Finds the operation under any base URL. Only a match below the client's own, which may be null, can add repeats. */
+  static Optional<Operation> select(Contract contract, HttpRequest request, String baseUrl) {
+    if (contract.operations().isEmpty()) {
+      return Optional.empty();
+    }
+    String path = request.uri().getRawPath();
+    String base = baseUrl == null ? contract.endpoint() : baseUrl;
+    String ownBase = base == null ? "" : readBasePath(URI.create(base));
+    Optional<Operation> own = select(contract, request.method(), path, ownBase);
+    List<Operation> candidates = new ArrayList<>();
+    own.ifPresent(candidates::add);
+    for (String otherBase : listPossibleBases(contract, request.uri())) {
+      if (!otherBase.equals(ownBase)) {
+        select(contract, request.method(), path, otherBase).ifPresent(candidates::add);
+      }
+    }
+    return candidates.stream().sorted(BY_REPEATS).findFirst().map(least -> limitRepeats(least, own, contract));
+  }
+
+  /** Away from the signed endpoint, any beginning of the path may be a gateway's or a version's prefix. */
+  private static List<String> listPossibleBases(Contract contract, URI uri) {
+    String path = uri.getRawPath();
+    if (contract.endpoint() != null) {
+      URI endpoint = URI.create(contract.endpoint());
+      boolean isSameOrigin = endpoint.getHost() != null && Origin.of(endpoint).equals(Origin.of(uri));
+      if (isSameOrigin && (path + "/").startsWith(readBasePath(endpoint) + "/")) {
+        return List.of(readBasePath(endpoint));
+      }
+    }
+    List<String> bases = new ArrayList<>();
+    for (int slash = path.indexOf('/'); slash >= 0 && slash < path.length() - 1; slash = path.indexOf('/', slash + 1)) {
+      bases.add(path.substring(0, slash));
+    }
+    return bases;
+  }
+
+  private static String readBasePath(URI base) {
+    String path = base.getRawPath();
+    return path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
+  }
+
+  /** Returns the operation with only those repeats that the call would also have without it. */
+  private static Operation limitRepeats(Operation operation, Optional<Operation> own, Contract contract) {
+    if (operation == own.orElse(null)) {
+      return operation;
+    }
+    Contract.Retry wanted = operation.retry();
+    Contract.Retry allowed = own.map(Operation::retry).orElse(contract.retry());
+    var retry = new Contract.Retry(
+        Math.min(wanted.maxRetries(), allowed.maxRetries()),
+        wanted.delaysMs(),
+        wanted.jitter(),
+        wanted.onStatuses().stream().filter(allowed.onStatuses()::contains).toList(),
+        wanted.onNetworkErrors() && allowed.onNetworkErrors());
+    Boolean idempotent = operation.idempotent();
+    if (Boolean.TRUE.equals(idempotent)) {
+      idempotent = own.map(Operation::idempotent).orElse(null);
+    }
+    return new Operation(operation.name(), operation.method(), idempotent, operation.path(), retry, operation.timeouts());
+  }
 
   static Optional<Operation> select(Contract contract, String method, String fullPath, String basePath) {
     String base = basePath.endsWith("/") ? basePath.substring(0, basePath.length() - 1) : basePath;

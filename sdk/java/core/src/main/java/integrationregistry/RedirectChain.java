@@ -28,6 +28,10 @@ final class RedirectChain<T> {
     this.allowsDowngrade = allowsDowngrade;
   }
 
+  boolean hasFollowed() {
+    return count > 0;
+  }
+
   boolean shouldFollow(int status, HttpHeaders headers) {
     return mode != null && mode != Redirects.RETURN && isRedirect(status, headers);
   }

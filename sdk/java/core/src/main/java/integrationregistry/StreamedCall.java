@@ -1,5 +1,6 @@
 package integrationregistry;
 
+import integrationregistry.internal.AttemptHandle;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,6 +41,7 @@ public final class StreamedCall<T extends AutoCloseable> {
   private final Call<T> call;
   private final AtomicBoolean hasEnded = new AtomicBoolean();
   private HttpRequest attempt;
+  private AttemptHandle handle;
   private volatile boolean isBodyRead;
 
   StreamedCall(Call<T> call) {
@@ -50,6 +52,15 @@ public final class StreamedCall<T extends AutoCloseable> {
   /** Returns whether the request may be sent more than once, so that its body must be kept. */
   public boolean mayResend() {
     return call.mayResend;
+  }
+
+  /** Returns whether an attempt may have to be aborted, or asked about its redirects. */
+  public boolean needsHooks() {
+    return call.mayResend || call.contract.timeouts().limitsHeaders();
+  }
+
+  void shorten(long deadline) {
+    call.progress.shorten(deadline);
   }
 
   /** Makes the current attempt the last one. */
@@ -83,6 +94,9 @@ public final class StreamedCall<T extends AutoCloseable> {
   /** Returns the attempt's error, or null. */
   private IOException sendAttempt(Sender<T> sender) throws IOException {
     attempt = call.startAttempt();
+    handle = new AttemptHandle(attempt.timeout());
+    handle.checkRedirectsWith(call::followsRedirects); // unless the adapter knows better
+    call.transportRedirectCheck = handle::mayBeRedirected;
     try {
       call.onResponse(TransportAttempt.convertReply(attempt, sender.send(attempt)));
       return null;
@@ -96,19 +110,26 @@ public final class StreamedCall<T extends AutoCloseable> {
     }
   }
 
+  /** Runs the step in the caller's thread, which is interrupted when the time is over. */
   public <R> R awaitHeaders(Step<R> step) throws IOException {
-    R response = runWithin(timeForHeaders(), step);
+    Optional<Duration> limit = timeForHeaders();
+    R response = handle.run(limit.isEmpty() ? step : () -> Alarm.run(step::run, limit.get().toNanos(), handle::abort));
     call.progress.receiveHeaders();
     return response;
   }
 
+  /** Runs the exchange in another thread, without the caller's thread-locals. */
   public <R> R awaitResponse(Exchange<R> exchange) throws IOException {
-    var hasHeaders = new AtomicBoolean();
+    var hasHeaders = new AtomicBoolean(call.progress.hasHeaders());
     LongSupplier nanosLeft =
         () -> (hasHeaders.get() ? timeLeft() : timeForHeaders()).orElse(Contract.Timeouts.NONE).toNanos();
     try {
       return Blocking.run(() -> exchange.run(() -> hasHeaders.set(true)), nanosLeft);
+    } catch (HttpTimeoutException e) {
+      Threads.WORKERS.execute(handle::abort);
+      throw e;
     } catch (InterruptedException e) {
+      Threads.WORKERS.execute(handle::abort);
       throw restoreInterrupt();
     } finally {
       if (hasHeaders.get()) {

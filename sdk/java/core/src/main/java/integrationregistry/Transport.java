@@ -15,4 +15,9 @@ public interface Transport<T> {
    * error must arrive as an IOException. The result is cancelled when the attempt's time is over.
    */
   CompletableFuture<Reply<T>> send(HttpRequest attempt, Runnable onHeaders);
+
+  /** A transport that follows redirects by itself must say whether it may have done so in the last attempt. */
+  default boolean mayBeRedirected() {
+    return false;
+  }
 }

@@ -68,13 +68,7 @@ public final class LiveFilter implements ExchangeFilterFunction {
     Mono<HttpResponse<ClientResponse>> call = Mono.deferContextual(context -> {
       URI uri = Requests.resolve(client, request.url());
       ClientRequest repeatable = ClientRequest.from(request).url(uri).body(new RepeatableBody(request)).build();
-      Transport<ClientResponse> transport = (attempt, onHeaders) -> next.exchange(buildAttempt(repeatable, attempt))
-          .doOnNext(response -> onHeaders.run())
-          .flatMap(LiveFilter::read)
-          .single()
-          .onErrorMap(LiveFilter::unwrapNetworkError)
-          .contextWrite(context)
-          .toFuture();
+      var transport = new ConnectorTransport<>(repeatable, next, context, LiveFilter::read);
       return Mono.fromFuture(client.sendThrough(transport, Requests.describe(request.method(), uri, request.headers())));
     });
     return call.map(HttpResponse::body).onErrorMap(

@@ -27,8 +27,7 @@ import org.springframework.web.util.DefaultUriBuilderFactory.EncodingMode;
 
 /**
  * Applies live settings around the request factory that a RestClient or RestTemplate already has, so that its mocks,
- * metrics and connections stay. It must be the last interceptor. An attempt with a time limit is sent in another
- * thread, because a blocking socket can't be ended on time.
+ * metrics and connections stay. It must be the last interceptor. Each attempt is sent in the caller's thread.
  */
 public final class LiveInterceptor implements ClientHttpRequestInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(LiveInterceptor.class);

@@ -22,8 +22,6 @@ final class StreamedExchange {
 
   private final StreamedCall<Answer> call;
   private final ClientRequest request;
-  /** The error of the last attempt as the connector gave it, or null. */
-  private volatile Throwable ownError;
 
   private record Answer(ClientResponse response) implements AutoCloseable {
     @Override
@@ -43,20 +41,10 @@ final class StreamedExchange {
   }
 
   Mono<ClientResponse> send(ExchangeFunction next, ContextView context) {
-    Transport<Answer> transport = (attempt, onHeaders) -> {
-      ownError = null;
-      return next.exchange(LiveFilter.buildAttempt(request, attempt))
-          .doOnNext(response -> onHeaders.run())
-          .map(StreamedExchange::createReply)
-          .single()
-          .doOnError(error -> ownError = error)
-          .onErrorMap(LiveFilter::unwrapNetworkError)
-          .contextWrite(context)
-          .toFuture();
-    };
+    var transport = new ConnectorTransport<>(request, next, context, response -> Mono.just(createReply(response)));
     return Mono.fromFuture(call.sendAsync(transport))
         .map(reply -> reply.body().response().mutate().body(this::watch).build())
-        .onErrorMap(IOException.class, this::restoreError);
+        .onErrorMap(IOException.class, error -> restoreError(error, transport.ownError));
   }
 
   private static Transport.Reply<Answer> createReply(ClientResponse response) {
@@ -76,7 +64,7 @@ final class StreamedExchange {
     return call.timeLeft().map(time -> body.takeUntilOther(Mono.delay(time).then(timeout))).orElse(body);
   }
 
-  private Throwable restoreError(IOException error) {
+  private Throwable restoreError(IOException error, Throwable ownError) {
     if (ownError != null) {
       return ownError;
     }

@@ -1,6 +1,8 @@
 package integrationregistry.spring;
 
 import integrationregistry.StreamedCall;
+import integrationregistry.internal.AttemptHandle;
+import integrationregistry.internal.PrivateFields;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -20,13 +22,16 @@ record TimedExecution(
 
   @Override
   public ClientHttpResponse execute(HttpRequest request, byte[] body) throws IOException {
+    if (call.needsHooks()) {
+      HookedRequestFactory.insertInto(execution);
+    }
     if (!isFullMode) {
       return call.awaitHeaders(() -> begin(request, body));
     }
     try {
+      ClientHttpResponse response = call.awaitHeaders(() -> begin(request, body));
       return call.awaitResponse(onHeaders -> {
-        try (ClientHttpResponse response = begin(request, body)) {
-          onHeaders.run();
+        try (response) {
           return read(response, request.getMethod().name());
         }
       });
@@ -40,14 +45,20 @@ record TimedExecution(
   }
 
   private ClientHttpResponse begin(HttpRequest request, byte[] body) throws IOException {
+    AttemptHandle.current().checkRedirectsWith(() -> true); // unless a hook knows better
     ClientHttpResponse response = execution.execute(isFullMode || call.mayResend() ? watch(request) : request, body);
     try {
       response.getStatusCode(); // HttpURLConnection only waits for the response here
+      AttemptHandle.current().ruleOutRedirectsIf(() -> FollowedRedirects.areRuledOutBy(unwrap(response)));
       return response;
     } catch (IOException | RuntimeException e) {
       response.close();
       throw e;
     }
+  }
+
+  private static ClientHttpResponse unwrap(ClientHttpResponse response) {
+    return PrivateFields.find(response, ClientHttpResponse.class).orElse(response);
   }
 
   private HttpRequest watch(HttpRequest request) {
