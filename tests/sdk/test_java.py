@@ -97,7 +97,9 @@ def test_java_sdk_passes_every_contract_case(java: list[str], db: None, monkeypa
 def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[str]) -> None:
     cases = select_cases({"interceptor": ".", "filter": "."})
     # The harness only collects the warnings of the calling thread, and these attempts end in another.
-    cases = [case for case in cases if case.about in ("calls", "breakers") and "many short attempts" not in case.name]
+    subjects = ("calls", "breakers", "repeats")
+    cases = [case for case in cases if case.about in subjects and "many short attempts" not in case.name]
+    cases += select_cases(dict.fromkeys(("async", "spring", "interceptor", "filter"), "contract is gone"))
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
 
 

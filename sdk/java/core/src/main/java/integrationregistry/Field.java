@@ -3,6 +3,9 @@ package integrationregistry;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -66,6 +69,14 @@ record Field(String path, JsonNode value) {
   String text(Pattern pattern) {
     check(pattern.matcher(value.asText()).matches(), "has an invalid format");
     return text();
+  }
+
+  Instant time() {
+    try {
+      return OffsetDateTime.parse(required().text()).toInstant();
+    } catch (DateTimeParseException e) {
+      throw invalid("is not a time");
+    }
   }
 
   <E extends Enum<E>> E choice(Class<E> type, E fallback) {

@@ -3,9 +3,10 @@ package integrationregistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -18,6 +19,7 @@ final class Follower {
   private static final int MAX_POLL_MS = 36_000;
   private static final int MIN_GAP_MS = 500;
   private static final int HINT_SPREAD_MS = 100;
+  private static final int MAX_CLOCK_DRIFT_S = 2;
 
   /** The folders and the pinned keys may be null. */
   record Options(
@@ -25,6 +27,7 @@ final class Follower {
 
   final Integration integration;
   final Schedule schedule;
+  final OverrideEnd overrideEnd;
   /** Opens when there are settings and the registry was asked once, or when waiting is pointless. */
   final CountDownLatch ready = new CountDownLatch(1);
   /** The registry only accepts reports about integrations that it serves to the token. */
@@ -36,6 +39,7 @@ final class Follower {
   private Map<String, String> keys;
   private volatile String etag;
   private String origin;
+  private StoredRelease inUse;
   private boolean isConfirmed;
 
   Follower(Integration integration, Remote remote, Options options) {
@@ -44,8 +48,10 @@ final class Follower {
     this.options = options;
     keys = Objects.requireNonNullElse(options.pinnedKeys, Map.of());
     schedule = new Schedule(this::poll, options.clockMs);
+    overrideEnd = new OverrideEnd(integration, options.clockMs, () -> schedule.runWithin(0));
     load(options.bootstrapDir);
     load(options.cacheDir);
+    overrideEnd.markCutOff();
   }
 
   /** Asks for the settings soon, unless this ETag is in use. */
@@ -58,11 +64,15 @@ final class Follower {
   private void poll() throws InterruptedException {
     schedule.pause(MIN_GAP_MS);
     try {
-      Optional<SignedRelease> signedRelease = remote.fetchRelease(integration.name(), etag);
+      Remote.Answer answer = remote.fetchRelease(integration.name(), etag);
       isServed = true;
-      if (signedRelease.isPresent()) {
-        receive(signedRelease.get());
+      Duration clockOffset = answer.time() == null ? Duration.ZERO : Duration.between(Instant.now(), answer.time());
+      if (answer.release().isPresent()) {
+        receive(answer.release().get(), clockOffset);
+      } else if (answer.time() != null) {
+        updateClockOffset(clockOffset);
       }
+      overrideEnd.confirm(answer.time());
       if (!isConfirmed) {
         integration.reportSoon.run();
       }
@@ -85,6 +95,7 @@ final class Follower {
       LOG.warn("{}: the settings can't be updated: {}", integration.name(), reason);
     }
     integration.problem = reason;
+    overrideEnd.markCutOff();
     long requestedMs = StatusException.requestedWaitMs(error);
     long waitMs = backoff.nextMs(requestedMs);
     if (requestedMs > 0) {
@@ -96,22 +107,29 @@ final class Follower {
     }
   }
 
-  private void receive(SignedRelease signedRelease) throws IOException, InterruptedException {
+  private void updateClockOffset(Duration clockOffset) {
+    if (clockOffset.minus(inUse.clockOffset()).abs().toSeconds() >= MAX_CLOCK_DRIFT_S) {
+      inUse = new StoredRelease(inUse.release(), inUse.key(), clockOffset);
+      save();
+    }
+  }
+
+  private void receive(SignedRelease signedRelease, Duration clockOffset) throws IOException, InterruptedException {
     if (options.pinnedKeys == null && !keys.containsKey(signedRelease.keyId())) {
       keys = remote.fetchPublicKeys();
     }
     try {
-      apply(signedRelease, keys.get(signedRelease.keyId()));
+      apply(signedRelease, keys.get(signedRelease.keyId()), clockOffset);
     } catch (IllegalArgumentException e) {
       if (signedRelease.readClaimedNumber() > 0) {
         integration.setRefusal(new Integration.Refusal(signedRelease.readClaimedNumber(), describe(e)));
       }
       throw e;
     }
-    save(signedRelease);
+    save();
   }
 
-  private void apply(SignedRelease signedRelease, String key) {
+  private void apply(SignedRelease signedRelease, String key, Duration clockOffset) {
     signedRelease.verify(key);
     if (!signedRelease.etag().equals(etag)) {
       Settings next = new SettingsParser(integration.mode()).parseRelease(signedRelease.body(), options.instance);
@@ -121,11 +139,21 @@ final class Follower {
       if (signedRelease.origin().equals(origin)) {
         requireSuccessor(next, integration.settings());
       }
-      integration.apply(next);
+      overrideEnd.apply(next, parseOverrideEnd(signedRelease, next), clockOffset);
       LOG.info("{}: using release {} of {}", next.integration(), next.release(), next.environment());
     }
     etag = signedRelease.etag();
     origin = signedRelease.origin();
+    inUse = new StoredRelease(signedRelease, key, clockOffset);
+  }
+
+  private OverrideEnd.Plan parseOverrideEnd(SignedRelease signedRelease, Settings served) {
+    try {
+      return new SettingsParser(integration.mode()).parseOverrideEnd(signedRelease.body(), options.instance, served);
+    } catch (IllegalArgumentException e) {
+      LOG.warn("{}: only the registry can end this override, because {}", integration.name(), describe(e));
+      return null;
+    }
   }
 
   /** A restored registry starts a higher epoch, in which lower numbers are newer. */
@@ -148,18 +176,19 @@ final class Follower {
     try {
       StoredRelease storedRelease = StoredRelease.load(resolveFile(folder));
       SignedRelease signedRelease = storedRelease.release();
-      apply(signedRelease, options.pinnedKeys == null ? storedRelease.key() : keys.get(signedRelease.keyId()));
+      String key = options.pinnedKeys == null ? storedRelease.key() : keys.get(signedRelease.keyId());
+      apply(signedRelease, key, storedRelease.clockOffset());
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn("{} is not used: {}", resolveFile(folder), e.toString());
     }
   }
 
-  private void save(SignedRelease signedRelease) {
+  private void save() {
     if (options.cacheDir == null) {
       return;
     }
     try {
-      new StoredRelease(signedRelease, keys.get(signedRelease.keyId())).save(resolveFile(options.cacheDir));
+      inUse.save(resolveFile(options.cacheDir));
     } catch (IOException e) {
       LOG.warn("{}: the settings can't be saved: {}", integration.name(), e.toString());
     }

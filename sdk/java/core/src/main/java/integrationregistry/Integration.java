@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.net.http.HttpClient;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class Integration {
   private static final Logger LOG = LoggerFactory.getLogger(Integration.class);
   private static final int MAX_RESOLVED_ATTEMPTS = 10_000;
+  /** The registry refuses a whole report that has more contracts, or a name of another form. */
+  private static final int MAX_REPORTED_CONTRACTS = 50;
+  private static final Pattern REPORTABLE_NAME = Pattern.compile("(?! )(?:[^\\p{C}\\p{Z}]| ){1,100}(?<! )");
 
   /** A release that this process doesn't use, and why. */
   public record Refusal(long release, String reason) {}
@@ -45,7 +49,7 @@ public final class Integration {
   private final CircuitBreakerRegistry circuitBreakers;
   private final Executor notifier;
   private final UsedContracts usedContracts;
-  private final Map<String, Gate> gates = new HashMap<>();
+  private final Map<String, Gate> gates = new LinkedHashMap<>();
   private final Map<String, LiveHttpClient> clients = new ConcurrentHashMap<>();
   private final Map<String, Settings> blankSettings = new ConcurrentHashMap<>();
   private final List<BiConsumer<Settings, Settings>> listeners = new CopyOnWriteArrayList<>();
@@ -91,7 +95,7 @@ public final class Integration {
   /** Returns the settings for a call. Only the mode full needs any. */
   Settings settingsFor(String contract) {
     if (mode == Mode.FULL) {
-      return settings();
+      return requireContract(contract);
     }
     Settings current = settings;
     if (findContract(current, contract) != null) {
@@ -105,6 +109,20 @@ public final class Integration {
       }
       return new SettingsParser(mode).createBlank(name, contract);
     });
+  }
+
+  /** Returns settings that have the contract. If a release lacks it, the call that needs it counts as failed. */
+  Settings requireContract(String contract) {
+    Settings current = settings();
+    try {
+      current.contract(contract);
+      return current;
+    } catch (NoSettingsException e) {
+      if (current.release() > 0) {
+        gate(contract).countCall(true, 0);
+      }
+      throw e;
+    }
   }
 
   private Contract findContract(Settings source, String contract) {
@@ -208,8 +226,15 @@ public final class Integration {
         }
         counters.putPOJO(contract, gate.report(fields));
         if (gate.hasSharedLimits()) {
-          report.withObject("/shares").putPOJO(contract, gate.reportShare(isLast));
+          ObjectNode shares = report.has("shares") ? (ObjectNode) report.get("shares") : report.putObject("shares");
+          shares.putPOJO(contract, gate.reportShare(isLast));
         }
+      }
+    });
+    gates.forEach((contract, gate) -> {
+      boolean isLost = settings.release() > 0 && !counters.has(contract) && gate.counters().calls() > 0;
+      if (isLost && counters.size() < MAX_REPORTED_CONTRACTS && REPORTABLE_NAME.matcher(contract).matches()) {
+        counters.putPOJO(contract, gate.report(fields));
       }
     });
     return report;

@@ -88,11 +88,13 @@ public final class LiveHttpClient extends HttpClient {
 
   /** Returns whether there is nothing to add to a call: the mode is off, and the program has set no option or endpoint. */
   public boolean isIdle() {
-    if (!sendsDirectly() || baseUrl != null) {
-      return false;
-    }
-    Contract defaults = integration.hasSettings() ? integration.settings().contracts().get(gate.contract) : null;
-    return defaults == null || defaults.endpoint() == null;
+    return sendsDirectly() && !hasEndpoint();
+  }
+
+  /** Returns whether there is a base URL or a current endpoint for {@link #uri}. */
+  public boolean hasEndpoint() {
+    Contract contract = integration.hasSettings() ? integration.settings().contracts().get(gate.contract) : null;
+    return baseUrl != null || (contract != null && contract.endpoint() != null);
   }
 
   private boolean sendsDirectly() {
@@ -104,9 +106,9 @@ public final class LiveHttpClient extends HttpClient {
     return HttpRequest.newBuilder(uri(path));
   }
 
-  /** Returns the URI of a path below the current endpoint. */
+  /** Returns the URI of a path below the current endpoint. If the release lacks the contract, a failed call is counted. */
   public URI uri(String path) {
-    String base = baseUrl != null ? baseUrl : integration.settings().contract(gate.contract).endpoint();
+    String base = baseUrl != null ? baseUrl : integration.requireContract(gate.contract).contract(gate.contract).endpoint();
     if (base == null) {
       throw new NoSettingsException(gate.contract + " has no endpoint; add one to the design record or set a base URL");
     }

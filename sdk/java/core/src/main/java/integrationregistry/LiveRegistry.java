@@ -88,6 +88,7 @@ final class LiveRegistry implements Registry {
   void pollIfDue() {
     tokenCheck.runIfDue();
     followers.values().forEach(follower -> follower.schedule.runIfDue());
+    followers.values().forEach(follower -> follower.overrideEnd.schedule.runIfDue());
   }
 
   private synchronized Follower follow(String name) {
@@ -127,7 +128,7 @@ final class LiveRegistry implements Registry {
 
   private List<Schedule> listSchedules() {
     var schedules = new ArrayList<>(List.of(tokenCheck, stream.schedule, reporter.schedule));
-    followers.values().forEach(follower -> schedules.add(follower.schedule));
+    followers.values().forEach(follower -> schedules.addAll(List.of(follower.schedule, follower.overrideEnd.schedule)));
     return schedules;
   }
 }

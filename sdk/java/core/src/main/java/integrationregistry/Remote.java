@@ -14,6 +14,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +35,9 @@ final class Remote {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final BodyHandler<byte[]> BOUNDED =
       info -> new BoundedBody<>(BodySubscribers.ofByteArray(), System.nanoTime() + TIMEOUT.toNanos(), MAX_BODY_BYTES);
+
+  /** The release in force, unless the ETag is current, and the registry's time, which may be null. */
+  record Answer(Optional<SignedRelease> release, Instant time) {}
 
   private final String features;
   private final String origin;
@@ -53,18 +59,27 @@ final class Remote {
     client = connections.followRedirects(HttpClient.Redirect.NEVER).build();
   }
 
-  /** Returns the release in force, or nothing if the ETag, which may be null, is current. */
-  Optional<SignedRelease> fetchRelease(String integration, String etag) throws IOException, InterruptedException {
+  /** The ETag may be null. */
+  Answer fetchRelease(String integration, String etag) throws IOException, InterruptedException {
     HttpRequest.Builder request = request("settings/" + integration);
     var response = send(etag == null ? request : request.header("If-None-Match", etag), BOUNDED);
     if (response.statusCode() == 304 && etag != null) {
-      return Optional.empty();
+      return new Answer(Optional.empty(), readDate(response));
     }
-    return Optional.of(new SignedRelease(
+    var release = new SignedRelease(
         readJson(response),
         readHeader(response, "X-Settings-Key-Id"),
         readHeader(response, "X-Settings-Signature"),
-        origin));
+        origin);
+    return new Answer(Optional.of(release), readDate(response));
+  }
+
+  private static Instant readDate(HttpResponse<?> response) {
+    try {
+      return DateTimeFormatter.RFC_1123_DATE_TIME.parse(readHeader(response, "Date"), Instant::from);
+    } catch (DateTimeParseException e) {
+      return null;
+    }
   }
 
   Map<String, String> fetchPublicKeys() throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import integrationregistry.Contract.LimitAction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,9 +41,7 @@ final class SettingsParser {
   /** Returns the settings of a release for one instance: those of its rollout, if the rollout names the instance. */
   Settings parseRelease(String body, String instance) {
     Field release = Field.parse(body);
-    Field rollout = release.get("rollout");
-    String digest = SignedRelease.sha256(instance).substring(0, 16);
-    Field version = rollout.get("instances").list(Field::text).contains(digest) ? rollout : release;
+    Field version = selectVersion(release, instance);
     return new Settings(
         release.get("integration").required().text(),
         release.get("environment").required().text(),
@@ -53,6 +52,28 @@ final class SettingsParser {
         version.get("contracts").map((name, contract) -> parseContract(name, contract, true)),
         version.get("topics").map(SettingsParser::parseTopic),
         parseTracing(version.get("tracing")));
+  }
+
+  private static Field selectVersion(Field release, String instance) {
+    Field rollout = release.get("rollout");
+    String digest = SignedRelease.sha256(instance).substring(0, 16);
+    return rollout.get("instances").list(Field::text).contains(digest) ? rollout : release;
+  }
+
+  /** Returns the end of the override in these settings, or null if the release doesn't say what follows it. */
+  OverrideEnd.Plan parseOverrideEnd(String body, String instance, Settings served) {
+    Field release = Field.parse(body);
+    Field override = selectVersion(release, instance).get("override");
+    Field replacements = override.get("afterwards").get("contracts");
+    if (replacements.isAbsent()) {
+      return null;
+    }
+    var contracts = new HashMap<>(served.contracts());
+    contracts.putAll(replacements.map((name, contract) -> parseContract(name, contract, true)));
+    var afterwards = new Settings(
+        served.integration(), served.environment(), served.release(), served.epoch(), served.revision(),
+        served.contentHash(), Map.copyOf(contracts), served.topics(), served.tracing());
+    return new OverrideEnd.Plan(release.get("published_at").time(), override.get("expires_at").time(), afterwards);
   }
 
   /** The limits of defaults are never shared, because only a registry can give out shares. */

@@ -5,10 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Map;
 
-/** A release on disk with its public key, in the format that all SDKs share. */
-record StoredRelease(SignedRelease release, String key) {
+/** A release on disk with its public key and the lead of the registry's clock, in the format that all SDKs share. */
+record StoredRelease(SignedRelease release, String key, Duration clockOffset) {
   private static final int FORMAT = 1;
 
   static StoredRelease load(Path file) throws IOException {
@@ -19,7 +21,8 @@ record StoredRelease(SignedRelease release, String key) {
         content.get("key_id").required().text(),
         content.get("signature").required().text(),
         content.get("origin").required().text());
-    return new StoredRelease(release, content.get("keys").get(release.keyId()).text());
+    Duration clockOffset = Duration.ofMillis(Math.round(content.get("clock_offset_s").value().asDouble() * 1_000));
+    return new StoredRelease(release, content.get("keys").get(release.keyId()).text(), clockOffset);
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
@@ -31,10 +34,11 @@ record StoredRelease(SignedRelease release, String key) {
         "key_id", release.keyId(),
         "signature", release.signature(),
         "keys", Map.of(release.keyId(), key),
+        "clock_offset_s", clockOffset.toMillis() / 1e3,
         "body", release.body()));
     Path folder = file.toAbsolutePath().getParent();
     if (!Files.isDirectory(folder)) {
-      Files.createDirectories(folder);
+      createPrivateFolder(folder);
     }
     Path temporary = Files.createTempFile(folder, ".", ".tmp");
     try {
@@ -42,6 +46,14 @@ record StoredRelease(SignedRelease release, String key) {
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(temporary);
+    }
+  }
+
+  private static void createPrivateFolder(Path folder) throws IOException {
+    if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      Files.createDirectories(folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    } else {
+      Files.createDirectories(folder);
     }
   }
 }

@@ -61,7 +61,7 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
-          + "deadlines warnings modes "
+          + "deadlines warnings modes base_url "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
   /** The harness whose call this thread makes. */
   private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
@@ -154,6 +154,9 @@ public final class Harness {
     });
     integration.onChange((previous, current) -> changes.add(List.of(previous.release(), current.release())));
     client = integration.http("payments-api");
+    if (command.has("base_url")) {
+      client = client.withBaseUrl(command.get("base_url").asText());
+    }
     if (command.has("credentials")) {
       Iterator<JsonNode> tokens = command.path("credentials").elements();
       client = client.withCredentials(() -> tokens.next().asText());

@@ -24,9 +24,9 @@ final class Requests {
   /** Without settings, the URI stays relative. Sending it then fails in a place where Spring wraps the error. */
   static URI tryResolve(LiveHttpClient client, URI uri) {
     try {
-      return resolve(client, uri);
+      return client.hasEndpoint() ? resolve(client, uri) : uri;
     } catch (NoSettingsException e) {
-      return uri;
+      return uri; // a release has just taken the endpoint away
     }
   }
 
