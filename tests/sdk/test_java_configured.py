@@ -121,7 +121,7 @@ def test_a_signed_timeout_ends_the_call(observations: Observations, client: str,
         assert plain.seconds > 3
         if setting == "total" or scenario in ("hang", "dripping-headers"):
             assert 0.9 < live.seconds < 2.5, setting
-            assert "HttpTimeoutException" in live.errors
+            assert {"HttpTimeoutException", "HttpConnectTimeoutException"} & set(live.errors)
             assert len(live.requests) <= (2 if scenario == "slow-redirects" else 1)
         elif scenario == "stalled-body" and client != UNKNOWN:
             assert live.errors == plain.errors

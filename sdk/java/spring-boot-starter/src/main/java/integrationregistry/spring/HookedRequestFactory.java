@@ -2,6 +2,7 @@ package integrationregistry.spring;
 
 import integrationregistry.internal.ApacheHooks;
 import integrationregistry.internal.AttemptHandle;
+import integrationregistry.internal.JettyHooks;
 import integrationregistry.internal.Libraries;
 import integrationregistry.internal.OkHttpHooks;
 import integrationregistry.internal.PrivateFields;
@@ -18,6 +19,7 @@ record HookedRequestFactory(ClientHttpRequestFactory own) implements ClientHttpR
   private static final String SPRINGS_CHAIN = "org.springframework.http.client.InterceptingClientHttpRequest";
   private static final int MAX_WRAPPERS = 32;
   private static final boolean HAS_APACHE = Libraries.hasClass("org.apache.hc.client5.http.classic.HttpClient");
+  private static final boolean HAS_JETTY = Libraries.hasClass("org.eclipse.jetty.client.transport.HttpRequest");
   private static final boolean HAS_OK_HTTP = Libraries.hasClass("okhttp3.OkHttpClient");
 
   /** Puts the hooks at the end of a chain of interceptors. Spring makes a new chain for each request. */
@@ -55,13 +57,16 @@ record HookedRequestFactory(ClientHttpRequestFactory own) implements ClientHttpR
     return request;
   }
 
-  /** An interrupt is enough to abort the JDK's client, Reactor Netty and Jetty. */
+  /** An interrupt is enough to abort the JDK's client and Reactor Netty. */
   private static void watch(ClientHttpRequest request) {
     AttemptHandle handle = AttemptHandle.current();
     handle.checkRedirectsWith(() -> !FollowedRedirects.areRuledOutBy(request));
     PrivateFields.find(request, HttpURLConnection.class).ifPresent(handle::watch);
     if (HAS_APACHE) {
       ApacheHooks.watch(request);
+    }
+    if (HAS_JETTY) {
+      JettyHooks.watch(request);
     }
     if (HAS_OK_HTTP) {
       OkHttpHooks.watch(request);
