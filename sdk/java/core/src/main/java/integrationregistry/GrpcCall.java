@@ -12,7 +12,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -181,8 +180,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     if (status.isOk() || (pushback != null && !pushback.matches("\\d{1,10}"))) {
       return false;
     }
-    boolean hadNoEffect =
-        status.getCode() == Status.Code.RESOURCE_EXHAUSTED || status.getCause() instanceof ConnectException;
+    boolean hadNoEffect = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
     boolean isListed = GrpcCodes.isListed(contract.retry(), status.getCode());
     return CallProgress.isRetryable(action, isListed) && (isRepeatable || hadNoEffect);
   }
