@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import integrationregistry.Integration.BreakerState;
+import integrationregistry.internal.Libraries;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
@@ -15,6 +16,8 @@ import java.util.concurrent.TimeUnit;
 final class LiveBreaker {
   private static final Duration NEVER_SLOW = Duration.ofDays(2);
   private static final Exception FAILURE = new IOException("the attempt failed");
+  /** With resilience4j 1, a changed breaker that is open starts its wait again. */
+  private static final boolean CAN_OPEN_UNTIL = Libraries.hasMethod(CircuitBreaker.class, "transitionToOpenStateUntil");
 
   /** Also the permit for an attempt, whose result only counts while this object is the current one. */
   record Status(BreakerState state, Instant since) {}
@@ -139,6 +142,8 @@ final class LiveBreaker {
       newBreaker.transitionToForcedOpenState();
     } else if (rules.forced() == Contract.Forced.CLOSED) {
       newBreaker.transitionToDisabledState();
+    } else if (oldStatus.state == BreakerState.OPEN && !CAN_OPEN_UNTIL) {
+      newBreaker.transitionToOpenState();
     } else if (oldStatus.state == BreakerState.OPEN) {
       newBreaker.transitionToOpenStateUntil(oldStatus.since.plusSeconds(rules.openSeconds()));
     } else if (oldStatus.state == BreakerState.HALF_OPEN) {

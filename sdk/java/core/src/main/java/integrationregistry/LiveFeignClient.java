@@ -6,6 +6,7 @@ import feign.Request;
 import feign.RequestTemplate;
 import feign.Response;
 import feign.Retryer;
+import integrationregistry.internal.Libraries;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,6 +51,7 @@ public final class LiveFeignClient implements Client {
 
   private LiveFeignClient(LiveHttpClient client, boolean ignoresOptions) {
     isFullMode = client.mode() == Mode.FULL;
+    Libraries.require(!isFullMode || Libraries.hasMethod(Request.class, "requestTemplate"), getClass(), "Feign 10.9");
     this.client = client.withRedirectsUnlessChosen(isFullMode ? Redirects.SAME_ORIGIN : Redirects.FOLLOW);
     this.ignoresOptions = ignoresOptions;
   }

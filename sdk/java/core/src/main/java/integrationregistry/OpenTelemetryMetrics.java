@@ -1,5 +1,6 @@
 package integrationregistry;
 
+import integrationregistry.internal.Libraries;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.metrics.Meter;
@@ -9,6 +10,8 @@ public final class OpenTelemetryMetrics {
   private OpenTelemetryMetrics() {}
 
   public static void publish(Registry registry, OpenTelemetry openTelemetry) {
+    boolean hasMetrics = Libraries.hasMethod(OpenTelemetry.class, "getMeter");
+    Libraries.require(hasMetrics, OpenTelemetryMetrics.class, "OpenTelemetry 1.10");
     Meter meter = openTelemetry.getMeter("integration-registry");
     UsedContracts.of(registry).watch((integration, gate) -> {
       Attributes tags = Attributes.builder().put("integration", integration).put("contract", gate.contract).build();

@@ -8,6 +8,8 @@ import okhttp3.Response;
 
 /** Connects OkHttp's calls to the current {@link AttemptHandle}. It may only be loaded if that library is present. */
 public final class OkHttpHooks {
+  private static final boolean CAN_CANCEL = Libraries.hasMethod(Interceptor.Chain.class, "call");
+
   private OkHttpHooks() {}
 
   /** Hooks a request of Spring, if it will use OkHttp. */
@@ -17,7 +19,7 @@ public final class OkHttpHooks {
 
   /** Returns a copy with hooks, which shares the client's connections. */
   static Optional<OkHttpClient> copyClientOf(Object adapter) {
-    return PrivateFields.find(adapter, OkHttpClient.class).map(own -> {
+    return PrivateFields.find(adapter, OkHttpClient.class).filter(own -> CAN_CANCEL).map(own -> {
       OkHttpClient.Builder copy = own.newBuilder();
       copy.interceptors().add(0, OkHttpHooks::watchCall);
       copy.networkInterceptors().add(0, OkHttpHooks::watchRedirect);

@@ -30,6 +30,7 @@ public final class LiveConnector implements ClientHttpConnector {
   private final LiveHttpClient client;
 
   public LiveConnector(LiveHttpClient client) {
+    SpringVersions.requireStatusCodes(getClass());
     this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
   }
 

@@ -32,6 +32,9 @@ public final class LiveFilter implements ExchangeFilterFunction {
   private final LiveHttpClient client;
 
   public LiveFilter(LiveHttpClient client) {
+    if (!client.isIdle()) {
+      SpringVersions.requireStatusCodes(getClass());
+    }
     this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
   }
 

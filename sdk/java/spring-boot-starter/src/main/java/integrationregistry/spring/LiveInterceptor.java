@@ -39,6 +39,9 @@ public final class LiveInterceptor implements ClientHttpRequestInterceptor {
 
   public LiveInterceptor(LiveHttpClient client) {
     this(client.withDefaultRedirects(Redirects.SAME_ORIGIN), List.of());
+    if (!client.isIdle()) {
+      SpringVersions.requireStatusCodes(getClass());
+    }
   }
 
   private LiveInterceptor(LiveHttpClient client, List<ClientHttpRequestInterceptor> innerInterceptors) {

@@ -30,6 +30,10 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
   private final ClientHttpRequestFactory streamingFactory;
 
   public LiveRequestFactory(LiveHttpClient client) {
+    if (client.mode() != Mode.FULL) {
+      SpringVersions.requireJdkFactory(getClass());
+    }
+    SpringVersions.requireStatusCodes(getClass());
     this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
     streamingFactory = client.mode() == Mode.FULL ? null : new JdkClientHttpRequestFactory(client);
   }
