@@ -20,7 +20,7 @@ final class OperationMatcher {
 
   private OperationMatcher() {}
 
-  /** Finds the operation under any base URL. Only a match below the client's own, which may be null, can add repeats. */
+  /** Returns the timeouts of the best match under any base URL, and only the repeats that all matches allow. */
   static Optional<Operation> select(Contract contract, HttpRequest request, String baseUrl) {
     if (contract.operations().isEmpty()) {
       return Optional.empty();
@@ -28,27 +28,45 @@ final class OperationMatcher {
     String path = request.uri().getRawPath();
     String base = baseUrl == null ? contract.endpoint() : baseUrl;
     String ownBase = base == null ? "" : readBasePath(URI.create(base));
-    Optional<Operation> own = select(contract, request.method(), path, ownBase);
-    List<Operation> candidates = new ArrayList<>();
-    own.ifPresent(candidates::add);
-    for (String otherBase : listPossibleBases(contract, request.uri())) {
-      if (!otherBase.equals(ownBase)) {
-        select(contract, request.method(), path, otherBase).ifPresent(candidates::add);
-      }
+    Optional<Operation> selected = select(contract, request.method(), path, ownBase);
+    Optional<String> endpointPath = findEndpointPath(contract, request.uri());
+    if (endpointPath.equals(Optional.of(ownBase))) {
+      return selected;
     }
-    return candidates.stream().sorted(BY_REPEATS).findFirst().map(least -> limitRepeats(least, own, contract));
+    for (String prefix : endpointPath.map(List::of).orElseGet(() -> listPrefixes(path))) {
+      Operation other = select(contract, request.method(), path.substring(prefix.length()), "").orElse(null);
+      if (other == null) {
+        continue;
+      }
+      boolean fitsAnything = endpointPath.isEmpty() && hasOnlyParameters(other);
+      boolean isBest = selected.isEmpty() && !fitsAnything;
+      Operation current = selected.orElse(
+          new Operation(other.name(), other.method(), null, other.path(), contract.retry(), contract.timeouts()));
+      selected = Optional.of(isBest ? limitRepeats(other, current) : limitRepeats(current, other));
+    }
+    return selected;
+  }
+
+  /** Returns the signed endpoint's path if the URI lies below it. Without a path, only the host can tell. */
+  private static Optional<String> findEndpointPath(Contract contract, URI uri) {
+    if (contract.endpoint() == null) {
+      return Optional.empty();
+    }
+    URI endpoint = URI.create(contract.endpoint());
+    String path = readBasePath(endpoint);
+    boolean isBelow = path.isEmpty()
+        ? uri.getRawAuthority().equals(endpoint.getRawAuthority())
+        : (uri.getRawPath() + "/").startsWith(path + "/");
+    return isBelow ? Optional.of(path) : Optional.empty();
+  }
+
+  /** A path such as /{id} fits the end of every URL. */
+  private static boolean hasOnlyParameters(Operation operation) {
+    return operation.path().pattern().replace("[^/]+", "").matches("(\\\\[QE]|[/?])*");
   }
 
   /** Away from the signed endpoint, any beginning of the path may be a gateway's or a version's prefix. */
-  private static List<String> listPossibleBases(Contract contract, URI uri) {
-    String path = uri.getRawPath();
-    if (contract.endpoint() != null) {
-      URI endpoint = URI.create(contract.endpoint());
-      boolean isSameOrigin = endpoint.getHost() != null && Origin.of(endpoint).equals(Origin.of(uri));
-      if (isSameOrigin && (path + "/").startsWith(readBasePath(endpoint) + "/")) {
-        return List.of(readBasePath(endpoint));
-      }
-    }
+  private static List<String> listPrefixes(String path) {
     List<String> bases = new ArrayList<>();
     for (int slash = path.indexOf('/'); slash >= 0 && slash < path.length() - 1; slash = path.indexOf('/', slash + 1)) {
       bases.add(path.substring(0, slash));
@@ -61,13 +79,10 @@ final class OperationMatcher {
     return path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
   }
 
-  /** Returns the operation with only those repeats that the call would also have without it. */
-  private static Operation limitRepeats(Operation operation, Optional<Operation> own, Contract contract) {
-    if (operation == own.orElse(null)) {
-      return operation;
-    }
+  /** Returns the operation with only those repeats that the other one allows too. */
+  private static Operation limitRepeats(Operation operation, Operation other) {
     Contract.Retry wanted = operation.retry();
-    Contract.Retry allowed = own.map(Operation::retry).orElse(contract.retry());
+    Contract.Retry allowed = other.retry();
     var retry = new Contract.Retry(
         Math.min(wanted.maxRetries(), allowed.maxRetries()),
         wanted.delaysMs(),
@@ -75,8 +90,8 @@ final class OperationMatcher {
         wanted.onStatuses().stream().filter(allowed.onStatuses()::contains).toList(),
         wanted.onNetworkErrors() && allowed.onNetworkErrors());
     Boolean idempotent = operation.idempotent();
-    if (Boolean.TRUE.equals(idempotent)) {
-      idempotent = own.map(Operation::idempotent).orElse(null);
+    if (Boolean.TRUE.equals(idempotent) || Boolean.FALSE.equals(other.idempotent())) {
+      idempotent = other.idempotent();
     }
     return new Operation(operation.name(), operation.method(), idempotent, operation.path(), retry, operation.timeouts());
   }
