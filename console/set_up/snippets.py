@@ -44,7 +44,7 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
         "Spring Boot": [
             Step("spring-install", "Build the SDK.", commands["java"]),
             render("spring-dependency", "Add the starter. It reads the variables, and gives you the bean Registry."),
-            Step("spring-mode", "Add this to application.properties.", "registry.mode=signed"),
+            render("spring-mode", "Add this to application.properties."),
             render("spring", "Wrap the client that you have."),
         ],
         "Java": [
