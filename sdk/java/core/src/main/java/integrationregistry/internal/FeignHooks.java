@@ -69,6 +69,9 @@ public final class FeignHooks {
 
   private static Request.Options shortenConnectTimeout(Request.Options own, int readMs) {
     int connectMs = AttemptHandle.current().shortenMs(own.connectTimeoutMillis());
+    if (connectMs != own.connectTimeoutMillis()) {
+      connectMs = (connectMs + 99) / 100 * 100; // a wrapped Http2Client builds a client for each value
+    }
     if (connectMs == own.connectTimeoutMillis() && readMs == own.readTimeoutMillis()) {
       return own;
     }
