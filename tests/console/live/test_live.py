@@ -240,7 +240,8 @@ def test_on_call_override_is_shown_on_every_page(
         assert "Overridden" in client.get(url).content.decode(), url
     assert f"{LIVE}overrides/{override.pk}/" in client.get("/problems/").content.decode()
     again = client.post(address, form_data | changes)
-    assert again.status_code == 409
+    assert (again.status_code, Override.objects.count()) == (302, 1), "a double click changes nothing"
+    assert client.post(address, form_data | changes | {"minutes": "480"}).status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
     assert "is forced open" in text(page)
     assert "Calls to the provider at worst 3 → 1" in text(page)
