@@ -6,12 +6,13 @@ from dataclasses import dataclass, replace
 from registry.design.diff.matching import match
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract
+from registry.design.record.contracts import CALL_PROTOCOLS, Contract, Operation
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations
 from registry.design.record.policy import OperationPolicy, Policy, Retry
 from registry.support.shortening import shorten
 
+ANY_CALLS = [Operation(method=method) for method in ("GET", "PUT", "DELETE", "POST", "PATCH")]
 MAX_PICTURES = 6
 MIN_LABELED_PERCENT = 11
 """Narrower segments have no room for their duration."""
@@ -96,11 +97,12 @@ def draw(contract: Contract) -> Picture | None:
 def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
     """The calls without a policy of their own are one group, unless only some of their methods are repeated."""
     name = "Other operations" if contract.policy.operations else ""
-    methods = ["POST"]
+    operations = [Operation(method="POST")]
     if contract.protocol == "rest":
-        listed_methods = [operation.method for operation in list_ordinary_operations(contract) if operation.method]
-        methods = list(dict.fromkeys(listed_methods or ["GET", "PUT", "DELETE", "POST", "PATCH"]))
-    unsafe_methods = [method for method in methods if not repeats.is_repeatable(contract, method)]
+        operations = [operation for operation in list_ordinary_operations(contract) if operation.method] or ANY_CALLS
+    calls = [repeats.build_call(contract, operation) for operation in operations]
+    methods = list(dict.fromkeys(call.method for call in calls))
+    unsafe_methods = list(dict.fromkeys(call.method for call in calls if not repeats.is_repeated(call)))
     retry = contract.policy.retry
     if contract.protocol not in CALL_PROTOCOLS or not retry.max_retries or _retries_only_refusals(contract, retry):
         unsafe_methods = []
@@ -119,12 +121,9 @@ def _list_own_calls(contract: Contract) -> dict[str, _Calls]:
     for overrides in contract.policy.operations:
         policy = contract.policy.for_operation(overrides)
         policy = policy.model_copy(update={"retry_budget": contract.policy.retry_budget})
-        is_repeatable = overrides.idempotent
-        if is_repeatable is None:
-            operation = find_operation(contract, overrides)
-            is_repeatable = repeats.is_repeatable(contract, (operation and operation.method) or "POST")
+        call = repeats.build_call(contract, find_operation(contract, overrides) or Operation(), overrides)
         name = overrides.operation or "?"
-        calls[name] = _Calls(name, policy, is_repeatable)
+        calls[name] = _Calls(name, policy, repeats.is_repeated(call))
     return calls
 
 

@@ -10,11 +10,21 @@ from registry.design.record.documents import dump
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
 from registry.design.record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
+from registry.design.record.repeats import READS, lists_only_reads
 from registry.design.record.topics import Topic
 
-from .operations import SAFE_METHODS, list_routes
+from .operations import list_routes
 
-_SERVED = ("name", "protocol", "consumer", "provider", "idempotent", "idempotency_header", "errors")
+_SERVED = (
+    "name",
+    "protocol",
+    "consumer",
+    "provider",
+    "idempotent",
+    "idempotent_by_nature",
+    "idempotency_header",
+    "errors",
+)
 _NOT_FORCED: Mapping[str, str] = {}
 
 
@@ -65,9 +75,9 @@ def _extract_served_operations(contract: Contract, environment: str) -> tuple[Op
     names = {operation.name for operation, _ in list_routes(contract, environment)}
     operations = list_named_operations(contract)
     served = [operation for operation in operations if operation.name in names]
-    if _lists_only_reads(contract) != _lists_only_reads(contract.model_copy(update={"operations": tuple(served)})):
+    if lists_only_reads(contract) != lists_only_reads(contract.model_copy(update={"operations": tuple(served)})):
         # One more operation decides `reads_only`: the first write, or else the first read.
-        served.append(min(operations, key=lambda operation: operation.method in SAFE_METHODS))
+        served.append(min(operations, key=lambda operation: operation.method in READS))
     return tuple(Operation(name=operation.name, method=operation.method, path=operation.path) for operation in served)
 
 
@@ -81,20 +91,13 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         "endpoint": endpoint,
         "idempotent": contract.idempotent,
         "idempotency_header": contract.idempotency_header,
-        "reads_only": _lists_only_reads(contract) or None,
+        "reads_only": lists_only_reads(contract) or None,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
         "errors": [_compile_error(row) for row in dump(contract.errors)],
         "operations": [_compile_operation(*route, policy) for route in list_routes(contract, environment)],
     }
     fields["retry"] |= _compile_delays(policy.retry)
     return _drop_empty(fields)
-
-
-def _lists_only_reads(contract: Contract) -> bool:
-    """Whether `idempotent` says nothing about writes, as after the import of an API that only has reads."""
-    if contract.protocol != "rest" or not contract.idempotent or contract.idempotency_header or not contract.operations:
-        return False
-    return all(operation.method in SAFE_METHODS for operation in contract.operations)
 
 
 def _compile_operation(operation: Operation, overrides: OperationPolicy, common: Policy) -> dict[str, Any]:

@@ -14,9 +14,9 @@ from registry.design.record.operation_policies import (
     normalize_path,
 )
 from registry.design.record.policy import OperationPolicy, Policy
+from registry.design.record.repeats import READS, build_call, is_covered_by_nature
 
 Route = tuple[Operation, OperationPolicy]
-SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 
 
 def list_routes(contract: Contract, environment: str) -> list[Route]:
@@ -26,8 +26,7 @@ def list_routes(contract: Contract, environment: str) -> list[Route]:
     contract's settings.
     """
     common = contract.policy.for_environment(environment)
-    routes = list_own_policies(contract)
-    ordinary = [operation for operation in list_ordinary_operations(contract) if operation.path]
+    routes, ordinary = _split_operations(contract)
     listed = routes + [(operation, OperationPolicy()) for operation in ordinary]
     for operation, overrides in _list_without_base_path(contract, environment, listed):
         if _is_never_repeated(overrides, common) and overrides.operation:
@@ -41,6 +40,21 @@ def list_routes(contract: Contract, environment: str) -> list[Route]:
     ]
     ordered = sorted(routes + exceptions, key=lambda route: (_rank(route[0]), _rank_repeats(route[1], common)))
     return [served for route in ordered for served in (*_list_custom_methods(route, common), route)]
+
+
+def _split_operations(contract: Contract) -> tuple[list[Route], list[Operation]]:
+    """Return the operations with a policy or an answer of their own, and the others."""
+    routes, ordinary = [], []
+    for operation, own in list_own_policies(contract):
+        routes.append(
+            (operation, own.model_copy(update={"idempotent": build_call(contract, operation, own).operation}))
+        )
+    for operation in list_ordinary_operations(contract):
+        if is_covered_by_nature(contract, operation):
+            routes.append((operation, OperationPolicy(operation=operation.name, idempotent=True)))
+        elif operation.path:
+            ordinary.append(operation)
+    return routes, ordinary
 
 
 def _list_without_base_path(contract: Contract, environment: str, routes: list[Route]) -> Iterator[Route]:
@@ -62,7 +76,7 @@ def _list_custom_methods(route: Route, common: Policy) -> Iterator[Route]:
     operation, overrides = route
     cautious = OperationPolicy(timeouts=overrides.timeouts)
     last_segment = format_pattern(operation).rpartition("/")[2]
-    takes_colon = last_segment.endswith("{}") and operation.method not in SAFE_METHODS
+    takes_colon = last_segment.endswith("{}") and operation.method not in READS
     if takes_colon and _rank_repeats(cautious, common) < _rank_repeats(overrides, common):
         yield operation.model_copy(update={"path": f"{normalize_path(operation)}:{{verb}}"}), cautious
 

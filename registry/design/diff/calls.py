@@ -8,6 +8,7 @@ from ..record.contracts import Contract
 from ..record.durations import format_ms, format_seconds
 from ..record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies, narrow_to_operation
 from ..record.policy import OperationPolicy, Policy, Retry
+from ..record.repeats import UNSAFE_METHODS, build_call, is_repeated_by_files, retries_doubtful_failures
 from .consequence import (
     Consequence,
     Verdict,
@@ -126,12 +127,11 @@ class Side:
     @property
     def retries_unsafely(self) -> bool:
         """Whether a write is retried that may have succeeded, and the provider can't detect the duplicate."""
-        retry = self.policy.retry
-        contract = self.contract
-        writes = any(operation.method in ("POST", "PATCH") for operation in list_ordinary_operations(contract))
-        in_doubt = retry.retry_on_network_errors is not False or set(retry.retry_on_statuses) - {429}
-        detects_duplicates = contract.idempotent and contract.idempotency_header
-        return bool(writes and retry.max_retries and in_doubt) and not detects_duplicates
+        retry, contract = self.policy.retry, self.contract
+        if contract.idempotency_header or not (retry.max_retries and retries_doubtful_failures(contract, retry)):
+            return False
+        writes = [operation for operation in list_ordinary_operations(contract) if operation.method in UNSAFE_METHODS]
+        return any(is_repeated_by_files(build_call(contract, write), is_reads_only=False) for write in writes)
 
     @property
     def overloads(self) -> bool:

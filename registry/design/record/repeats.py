@@ -1,22 +1,78 @@
-"""Which calls the SDKs really repeat. `may_repeat` in each SDK has the same rules, and a test compares them."""
+"""Which calls are really repeated. The SDKs and these functions are tested against `sdk/contract/repeats.json`."""
 
-from .contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract
-from .policy import Retry
+from dataclasses import dataclass
+
+from .contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract, Operation
+from .policy import OperationPolicy, Retry
 
 READS = ("GET", "HEAD", "OPTIONS")
 UNSAFE_METHODS = ("POST", "PATCH")
 _NOT_RETRIED = (*FORBID_RETRY, "refresh_credentials_and_retry_once")
 
 
-def is_repeatable(contract: Contract, method: str) -> bool:
-    """For a call whose operation has no answer of its own. gRPC, GraphQL and SOAP send each call as a POST."""
-    if method in READS:
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Call:
+    """A call, with the answers that its settings give. gRPC, GraphQL and SOAP send each call as a POST."""
+
+    protocol: str | None
+    method: str
+    contract: bool | None
+    operation: bool | None = None
+    has_key: bool
+
+
+def is_repeated(call: Call, failure: str = "status", *, was_redirected: bool = False) -> bool:
+    """Whether an SDK sends the call again after a failure that the settings retry."""
+    is_grpc = call.protocol == "grpc"
+    if not was_redirected and (failure == "429" or (failure == "refused" and not is_grpc)):
         return True
-    if contract.idempotent is False:
+    if call.operation is not None:
+        return call.operation
+    if call.method in READS and not is_grpc:
+        return True
+    if call.contract is False:
         return False
-    if contract.protocol == "grpc" and contract.idempotent:
-        return True
-    return method not in UNSAFE_METHODS or contract.idempotency_header is not None
+    if is_grpc:
+        return call.has_key or bool(call.contract)
+    return call.has_key or call.method not in UNSAFE_METHODS
+
+
+def is_repeated_by_files(call: Call, *, is_reads_only: bool) -> bool:
+    """Generated files take an idempotent contract at its word, unless it lists only reads."""
+    if call.contract and call.operation is None and not call.has_key and call.method in UNSAFE_METHODS:
+        return not is_reads_only
+    return is_repeated(call)
+
+
+def build_call(contract: Contract, operation: Operation, own_policy: OperationPolicy | None = None) -> Call:
+    """An operation without a path stands for the calls that the contract doesn't list."""
+    answer = own_policy.idempotent if own_policy else None
+    if answer is None and is_covered_by_nature(contract, operation):
+        answer = True
+    return Call(
+        protocol=contract.protocol,
+        method="POST" if contract.protocol == "grpc" else operation.method or "POST",
+        contract=contract.idempotent,
+        operation=answer,
+        has_key=contract.idempotency_header is not None,
+    )
+
+
+def is_safe_by_nature(contract: Contract) -> bool:
+    return bool(contract.idempotent and contract.idempotent_by_nature and not contract.idempotency_header)
+
+
+def is_covered_by_nature(contract: Contract, operation: Operation) -> bool:
+    """Whether the contract's answer is served as that of this operation, which is where all SDKs look for it."""
+    is_listed_write = bool(operation.path) and operation.method in (None, *UNSAFE_METHODS)
+    return is_listed_write and contract.protocol != "grpc" and is_safe_by_nature(contract)
+
+
+def lists_only_reads(contract: Contract) -> bool:
+    """Whether `idempotent` says nothing about writes, as after the import of an API that only has reads."""
+    if contract.protocol != "rest" or not contract.idempotent or contract.idempotency_header or not contract.operations:
+        return False
+    return all(operation.method in READS for operation in contract.operations)
 
 
 def retries_refusals(contract: Contract, retry: Retry) -> bool:
@@ -37,3 +93,12 @@ def retries_any_failure(contract: Contract, retry: Retry) -> bool:
         if row is None or row.action not in _NOT_RETRIED:
             return True
     return False
+
+
+def retries_doubtful_failures(contract: Contract, retry: Retry) -> bool:
+    """Whether a failure is retried after which the call may have been carried out."""
+    rows = tuple(row for row in contract.errors if row.status not in ("429", "RESOURCE_EXHAUSTED"))
+    statuses = tuple(status for status in retry.retry_on_statuses if status != 429)
+    return retries_any_failure(
+        contract.model_copy(update={"errors": rows}), retry.model_copy(update={"retry_on_statuses": statuses})
+    )

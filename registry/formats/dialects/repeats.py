@@ -7,6 +7,7 @@ from enum import IntEnum
 from typing import Any
 
 from registry.design.record.findings import Severity
+from registry.design.record.repeats import Call, is_repeated_by_files
 
 from .base import Contract
 
@@ -68,17 +69,12 @@ def read_repeats(contract: Contract) -> Repeats:
 
 
 def _read_permission(contract: Contract, method: str, header: str) -> Permission:
-    if method in READS:
-        return Permission.ALWAYS
-    if contract.peek("idempotent") is False:
+    call = Call(protocol=contract.protocol, method=method, contract=contract.peek("idempotent"), has_key=bool(header))
+    if not is_repeated_by_files(call, is_reads_only=bool(contract.peek("reads_only"))):
         return Permission.NEVER
-    if method in IDEMPOTENT_METHODS:
+    if method in IDEMPOTENT_METHODS or not header:
         return Permission.ALWAYS
-    if _PLAIN_HEADER.fullmatch(header):
-        return Permission.WITH_KEY
-    if contract.peek("idempotent") and not header and not contract.peek("reads_only"):
-        return Permission.ALWAYS
-    return Permission.NEVER
+    return Permission.WITH_KEY if _PLAIN_HEADER.fullmatch(header) else Permission.NEVER
 
 
 def is_forbidden(contract: Contract, operation: Mapping[str, Any]) -> bool:

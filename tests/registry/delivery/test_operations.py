@@ -124,7 +124,7 @@ def test_invalid_override_of_an_operation_is_refused(operations: Any, message: s
     ],
 )
 def test_unsafe_retries_are_judged_for_each_operation(policy: dict[str, Any], paths: list[str]) -> None:
-    findings = check(build_record({"operation": "search", **policy}, idempotent=False))
+    findings = check(build_record({"operation": "search", **policy}, idempotent=False, idempotency_header="Key"))
     assert [finding.path for finding in findings if finding.code == "retry-unsafe"] == paths
 
 

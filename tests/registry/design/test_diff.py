@@ -171,9 +171,9 @@ def test_long_durations_are_described_in_words() -> None:
 
 
 def test_lost_idempotency_is_described() -> None:
-    assert list_consequences(edit_old("contracts", 0, "idempotent", to=False)) == [
-        "payments-api: retries now include writes without an idempotency key"
-    ]
+    assert list_consequences(edit_old("contracts", 0, "idempotent", to=False)) == [], "writes are then sent once"
+    consequences = list_consequences(edit_old("contracts", 0, "idempotency_header", to=None))
+    assert "payments-api: retries now include writes without an idempotency key" in consequences
 
 
 def test_limit_and_breaker_changes_are_described_in_numbers() -> None:

@@ -6,7 +6,7 @@ from ...record.contracts import Contract, Operation
 from ...record.derived_values import list_named_operations
 from ...record.findings import Severity
 from ...record.policy import OperationPolicy
-from ...record.repeats import UNSAFE_METHODS
+from ...record.repeats import UNSAFE_METHODS, build_call, is_repeated
 from ..base import RuleResults, Scope, rule
 from .retry import may_repeat_completed_call
 
@@ -26,7 +26,7 @@ def check_keyless_writes(scope: Scope[Contract]) -> RuleResults:
     """
     contract = scope.part
     header = contract.idempotency_header
-    if not header or contract.idempotent is False:
+    if not header:
         return
     declared_names = set().union(*map(_list_header_names, contract.operations))
     if header.lower() not in declared_names and not any(map(KEY_HEADER.fullmatch, declared_names)):
@@ -50,7 +50,7 @@ def _list_header_names(operation: Operation) -> set[str]:
 def _is_retried_for_key(contract: Contract, write: Operation) -> bool:
     common = contract.policy
     overrides = next((policy for policy in common.operations if policy.operation == write.name), OperationPolicy())
-    if overrides.idempotent is not None:
+    if overrides.idempotent or not is_repeated(build_call(contract, write, overrides)):
         return False
     policies = [common, *(common.for_environment(row.environment or "") for row in common.environments)]
     return any(may_repeat_completed_call(policy.for_operation(overrides).retry) for policy in policies)

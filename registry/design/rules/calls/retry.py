@@ -12,7 +12,7 @@ from ...record.durations import format_ms, format_waits
 from ...record.findings import Repair, Severity
 from ...record.operation_policies import list_ordinary_operations
 from ...record.policy import DAY_MS, Retry
-from ...record.repeats import UNSAFE_METHODS
+from ...record.repeats import UNSAFE_METHODS, Call, build_call, is_repeated, is_repeated_by_files
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_time, set_value
 from ..standard_rows import UNAVAILABLE_STATUSES
@@ -156,24 +156,36 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     """A call that timed out may have succeeded. If it is retried, it is carried out twice, unless the provider
     recognizes the duplicate by a key that both sides know.
 
-    Bad: POST /payments with 3 retries, not idempotent or without a header: the customer may pay four times. Good: the
-    same with an Idempotency-Key that the provider remembers.
+    Bad: POST /payments with 3 retries, idempotent without a header: the customer may pay four times. Good: the same
+    with an Idempotency-Key that the provider remembers. Also good: not idempotent and no header, so that only reads are
+    retried.
 
-    Name the header with the key, or set max retries to 0. Retrying only on 429 is also safe, because such a call was
-    refused before it was processed. If a field of the body identifies the request, say so when you submit.
+    Name the header with the key, or say that writes are not safe to repeat. Retrying only on 429 is also safe, because
+    such a call was refused before it was processed. If a field of the body identifies the request, the write is
+    idempotent by its nature.
     """
     contract = scope.contract
     if not may_repeat_completed_call(scope.part):
         return
+    count = _format_retry_count(scope.part)
     writes = _list_writes(contract)
-    repetition = f"{join_words(writes or ['The call'])} is retried {_format_retry_count(scope.part)}"
-    if contract.idempotent is False and (writes or contract.protocol in ("grpc", "graphql")):
-        fix = "Make the provider support an idempotency key, or set max retries to 0."
-        repair = set_value("Turn retries off", "max_retries", 0)
-        yield "retry-unsafe", "max_retries", f"{repetition}, but is not idempotent.", fix, repair
-    if contract.idempotent and not contract.idempotency_header and writes:
-        fix = "Name the header, such as Idempotency-Key."
-        yield "retry-without-key", "max_retries", f"{repetition}, but no idempotency header is named.", fix
+    if (
+        contract.idempotent is False
+        and contract.idempotency_header
+        and (writes or contract.protocol in ("grpc", "graphql"))
+    ):
+        calls = join_words(writes or ["The call"])
+        message = f"{calls} is not idempotent, but the oldest SDKs retry it {count}, because it has a key."
+        fix = "Remove the idempotency header, or set max retries to 0."
+        yield "retry-unsafe", "max_retries", message, fix, set_value("Turn retries off", "max_retries", 0)
+    disputed = [
+        name
+        for name, call in writes.items()
+        if is_repeated_by_files(call, is_reads_only=False) and not is_repeated(call)
+    ]
+    if disputed:
+        message = f"Generated files retry {join_words(disputed)} {count} without a key, but the SDKs send it once."
+        yield "retry-without-key", "max_retries", message, "Answer Safe to repeat: no, by its nature, or with a header."
 
 
 def may_repeat_completed_call(retry: Retry) -> bool:
@@ -183,12 +195,12 @@ def may_repeat_completed_call(retry: Retry) -> bool:
     )
 
 
-def _list_writes(contract: Contract) -> list[str]:
-    return [
-        f"{operation.method} {operation.path or operation.name or ''}".strip()
+def _list_writes(contract: Contract) -> dict[str, Call]:
+    return {
+        f"{operation.method} {operation.path or operation.name or ''}".strip(): build_call(contract, operation)
         for operation in list_ordinary_operations(contract)
         if operation.method in UNSAFE_METHODS
-    ]
+    }
 
 
 @merged_rule(

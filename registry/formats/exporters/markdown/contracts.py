@@ -58,7 +58,9 @@ def _write_contract(contract: Contract) -> Iterator[str]:
         ("Direction", RawMarkdown(f"{escape(contract.consumer)} → {escape(contract.provider)}")),
         ("Idempotency", _format_idempotency(contract)),
     )
+    by_nature = contract.idempotent_by_nature
     yield write_bullets(
+        ("Idempotent by its nature", None if by_nature is None else _format_scalar(by_nature)),
         ("Idempotency key lifetime", format_iso_duration(contract.idempotency_key_lifetime)),
         ("Expected load", format_quantity(contract.expected_requests_per_minute, " requests per minute")),
         ("Data classification", format_choice(contract.classification)),

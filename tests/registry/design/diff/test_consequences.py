@@ -82,7 +82,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"contracts.0.idempotent": False},
-        ["worse: payments-api: retries now include writes without an idempotency key"],
+        [],
     ),
     (
         {"contracts.0.authentication.type": "none", "contracts.0.authentication.rotation_period": "P30D"},
