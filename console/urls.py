@@ -230,9 +230,7 @@ urlpatterns = [
     protected_path(
         "integrations/<plain:slug>/design/insert/", form_views.build_command_view("insert"), "design-insert"
     ),
-    protected_path(
-        "integrations/<plain:slug>/design/answer/", form_views.build_command_view("answer"), "design-answer"
-    ),
+    moved_path("integrations/<plain:slug>/design/answer/", "design", "design-answer"),
     protected_path("integrations/<plain:slug>/design/take/", form_views.build_command_view("take"), "design-take"),
     protected_path("integrations/<plain:slug>/design/undo/", form_views.build_command_view("undo"), "design-undo"),
     protected_path("integrations/<plain:slug>/design/redo/", form_views.build_command_view("redo"), "design-redo"),

@@ -33,8 +33,8 @@ class Node(AnsweredPlace):
 
     @property
     def is_typed(self) -> bool:
-        """An attachment's hash follows from its file."""
-        return self.is_value and self.pattern != "attachments.*.sha256"
+        """An attachment's hash follows from its file, and "by its nature" is chosen under *Safe to repeat*."""
+        return self.is_value and self.pattern not in ("attachments.*.sha256", "contracts.*.idempotent_by_nature")
 
     @property
     def is_stated(self) -> bool:

@@ -14,11 +14,13 @@ from registry.design.custom_values import Definition
 from registry.design.record import DesignRecord
 from registry.design.record.overview import CustomValue
 from registry.design.writing.identities import MARK
+from registry.design.writing.safe_to_repeat import read_answer
 from registry.models import Broker, CustomField, Environment, System, Team
 from registry.services.validation import is_storable
 from registry.support.names import derive_slug
 
 P = TypeVar("P", bound=AnsweredPlace)
+SAFE_TO_REPEAT = "contracts.*.idempotent"
 MAX_SUGGESTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
 MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
@@ -63,6 +65,9 @@ class Names:
         """Return a stored value as the text of its control."""
         if node.answer:
             return node.answer.text
+        if node.pattern == SAFE_TO_REPEAT and node.parent:
+            current = {child.spec.name: child.stored for child in node.parent if child.is_value}
+            return read_answer(node.parent.stored.model_copy(update=current))
         if node.spec.suggestions in MODELS and node.spec.is_list:
             return ", ".join(map(lists.escape_value, self.list_names(node)))
         if node.spec.suggestions in MODELS:

@@ -1,61 +1,80 @@
-"""The question whether a write is safe to repeat. The provider's behaviour decides it, so nothing is preselected."""
+"""The control "Safe to repeat". The provider's behaviour decides the answer, so nothing is preselected."""
+
+from django.utils.text import capfirst
 
 from console.document.nodes import Node
-from registry.design.record import addresses
-from registry.design.record.answers import Answer
-from registry.design.record.base import MAX_LIST_LENGTH
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract
-from registry.design.record.derived_values import list_named_operations
-from registry.design.record.policy import OperationPolicy
-from registry.design.record.repeats import UNSAFE_METHODS
-from registry.support.errors import Conflict
+from console.document.pickers import SAFE_TO_REPEAT
+from registry.delivery.repeated_writes import has_retries
+from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.writing.safe_to_repeat import (
+    BY_NATURE,
+    NO,
+    USUAL_HEADER,
+    WITH_HEADER,
+    give_answer,
+    parse_answer,
+    read_answer,
+)
 
-ONLY_NAMED_OPERATIONS = "No, unless the settings of an operation say so"
+_FIELDS = ("idempotent", "idempotent_by_nature", "idempotency_header", "idempotency_key_lifetime")
 
 
-def has_retries(contract: Contract) -> bool:
-    retries = [contract.policy.retry]
-    retries += [operation.retry for operation in contract.policy.operations]
-    retries += [environment.retry for environment in contract.policy.environments]
-    return contract.protocol in CALL_PROTOCOLS and any(retry.max_retries for retry in retries)
+def list_choices(control: Node) -> list[tuple[str, str]]:
+    """A plain yes is only offered where nothing is retried by an SDK, or while it is the stored answer."""
+    assert control.parent is not None
+    contract = control.parent.stored
+    header = contract.idempotency_header or USUAL_HEADER
+    is_call = contract.protocol in CALL_PROTOCOLS
+    answers = [NO, BY_NATURE if is_call else "yes"]
+    if is_call or (contract.protocol and control.parent["idempotency_header"].spec.applies_to(contract.protocol)):
+        answers.append(WITH_HEADER + header)
+    return [(answer, capfirst(answer)) for answer in dict.fromkeys([*answers, read_answer(contract)]) if answer]
+
+
+def is_reasoned_yes(node: Node, text: str) -> bool:
+    return node.pattern == SAFE_TO_REPEAT and parse_answer(text) not in (None, NO)
 
 
 def is_asked(contract: Node) -> bool:
     return has_retries(contract.stored) and not (contract["idempotent"].is_stated or contract.stored.idempotency_header)
 
 
-def write_answer(contract: Node, text: str) -> None:
-    """The last line is the chosen button, and the one above it the header's name. Raises InvalidRecord."""
-    header, _, choice = text.rpartition("\n")
-    if choice == "header" and header.strip():
-        contract["idempotent"].stored = True
-        contract["idempotency_header"].stored = addresses.parse_at(
-            contract["idempotency_header"].address, header.strip()
-        )
-    elif choice == "no" and contract.stored.protocol in ("grpc", "graphql"):
-        # Their reads look like writes. A plain no would be an error beside retries, though some calls may have them.
-        contract["idempotent"].set_answer(Answer(words=ONLY_NAMED_OPERATIONS))
-    elif choice in ("no", "nature"):
-        contract["idempotent"].stored = choice == "nature"
-        _answer_for_each_write(contract, is_safe=choice == "nature")
-    else:
-        raise Conflict("The header's name is missing.", "Type the header that the provider obeys.")
+def spread_answer(contract: Node) -> list[str]:
+    """Set all values of a newly chosen answer. Return a remark if operations lose their own permission."""
+    before = contract.stored
+    answer = _find_new_answer(contract)
+    if answer is None:
+        return []
+    answered = give_answer(before.model_copy(update={name: contract[name].stored for name in _FIELDS[1:]}), answer)
+    for name in _FIELDS:
+        if contract[name].stored != getattr(answered, name):
+            contract[name].stored, contract[name].typed = getattr(answered, name), None
+        if contract[name].stored is not None:
+            contract[name].set_answer(None)
+    if answered.policy == before.policy:
+        return []
+    rows = contract["policy"]["operations"]
+    remaining = {row.operation: row for row in answered.policy.operations}
+    rows.set_rows([row for row in rows if row.stored.operation in remaining])
+    for row in rows:
+        row["idempotent"].stored = remaining[row.stored.operation].idempotent
+    return ["No operation is marked as safe to repeat any more. Undo takes that back."]
 
 
-def _answer_for_each_write(contract: Node, *, is_safe: bool) -> None:
-    """The SDKs only repeat a POST without a key if its own settings allow it."""
-    policies = contract["policy"]["operations"]
-    rows = {row.stored.operation: row for row in policies}
-    for operation in list_named_operations(contract.stored):
-        if operation.method not in UNSAFE_METHODS or not operation.path:
-            continue
-        row = rows.get(operation.name)
-        if row is None and len(policies.children) < MAX_LIST_LENGTH:
-            row = policies.build_row(OperationPolicy(operation=operation.name))
-            policies.set_rows([*policies, row])
-        if row and row.stored.idempotent is None:
-            row["idempotent"].stored = is_safe
-            follow_answer(row)
+def _find_new_answer(contract: Node) -> str | None:
+    """Typing a header is an answer too, and deleting it withdraws that answer."""
+    before, control, header = contract.stored, contract["idempotent"], contract["idempotency_header"].stored
+    chosen = parse_answer(control.typed or "")
+    if chosen and chosen != read_answer(before):
+        is_named_beside = chosen.startswith(WITH_HEADER) and header
+        return f"{WITH_HEADER}{header}" if is_named_beside and header != before.idempotency_header else chosen
+    if not control.stored and control.stored is not before.idempotent:
+        return NO if control.stored is False else ""
+    if header and not before.idempotency_header:
+        return f"{WITH_HEADER}{header}"
+    if before.idempotency_header and not header and control.stored:
+        return ""
+    return None
 
 
 def follow_answer(settings: Node) -> None:
@@ -63,24 +82,3 @@ def follow_answer(settings: Node) -> None:
     is_forbidden_now = settings["idempotent"].stored is False and settings.stored.idempotent is not False
     if is_forbidden_now and not settings["retry"]["max_retries"].is_stated:
         settings["retry"]["max_retries"].stored = 0
-
-
-def describe(contract: Node) -> str:
-    """Return the answer as the provider's signer reads it."""
-    stated = contract.stored
-    if stated.idempotent is False:
-        sentence = "No."
-    elif stated.idempotency_header:
-        sentence = f"Yes, with the header {stated.idempotency_header}, which the provider has to obey."
-    elif stated.idempotent:
-        sentence = "Yes, by its nature."
-    elif answer := contract["idempotent"].answer:
-        sentence = f"{answer.words or answer.text.capitalize()}."
-    else:
-        sentence = "Not stated."
-    for is_safe, label in ((True, "Safe to repeat"), (False, "Never repeated")):
-        names = [str(own.operation) for own in stated.policy.operations if own.idempotent is is_safe]
-        if names and is_safe is not stated.idempotent:
-            more = f" and {len(names) - 5} more" if len(names) > 5 else ""
-            sentence += f" {label}: {', '.join(names[:5])}{more}."
-    return sentence

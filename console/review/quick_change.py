@@ -20,6 +20,7 @@ from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.delivery import repeated_writes
 from registry.delivery.overrides import patch_design, to_design_patch
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
@@ -159,6 +160,8 @@ def _render_page(
         "picture": form.draw(record, "With the change"),
         "scopes": _describe_scopes(form),
         "comparison": Comparison(current.record, record),
+        "repeated_writes": repeated_writes.list_new_sentences(current.record, record),
+        "first_retries": repeated_writes.list_first_retries(current.record, record),
         "call_effects": real_calls.list_effects(integration.pk, current.record, record),
         "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
     }

@@ -18,6 +18,7 @@ from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
 from registry.services.accounts.identities import Identity
@@ -218,6 +219,7 @@ def _render_page(
         "consumers": consumers.find_visible(review.revision, review.record, verdict),
         "still_missing": still_missing,
         "last": None if still_missing else describe_last_signature(review, verdict, forecast),
+        "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, review.record),
         "forecast": forecast,
         "refused": error,
     }

@@ -24,6 +24,7 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from console.review import kept_defaults
 from registry.access import permissions
+from registry.delivery import repeated_writes
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
@@ -193,6 +194,8 @@ def _render_submit_page(
         **_build_signers_context(preview, draft),
         "requirement": requirement,
         "verdict": verdict,
+        "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, draft.record),
+        "first_retries": repeated_writes.list_first_retries(base.record if base else None, draft.record),
         "forecast": forecast_approval(integration, draft.record),
         "consumers": consumers.find_visible(draft, draft.record, verdict),
         "dispute": typed["dispute"],

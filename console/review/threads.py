@@ -12,7 +12,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.document import page
+from console.document import page, safety
 from console.document.blocks.listing import build_tree
 from console.document.editing.pasting import to_control_text
 from console.document.inputs import typed_values
@@ -150,6 +150,8 @@ def _read_suggestion(sheet: VersionSheet, comment: FormData) -> Any:
     typed_values.read_text(node, typed, sheet.names)
     if node.problem:
         raise Invalid([Problem("suggested value", node.problem.message, node.problem.fix)])
+    if safety.is_reasoned_yes(node, typed):
+        return typed
     return None if node.stored == () else documents.dump(node.stored)
 
 

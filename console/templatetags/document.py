@@ -13,6 +13,7 @@ from console.document.nodes import Node
 from console.document.reading import contents, diagrams, field_descriptions, operation_headers, rendering, tables
 from console.document.reading.canvas import Canvas
 from console.document.sheet import Sheet
+from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
 from registry.design.record.contracts import HTTP, BaseUrl, Contract
@@ -26,7 +27,7 @@ MAX_LISTED_URLS = 6
 register = template.Library()
 register.filter("pair_with", lambda headings, cells: zip(headings, cells, strict=True))
 register.filter("asks_for_safety", safety.is_asked)
-register.filter("has_retries", safety.has_retries)
+register.filter("has_retries", repeated_writes.has_retries)
 register.filter("applied_waits", wording.format_applied_waits)
 register.filter("waits", wording.format_waits)
 register.filter("explained_block", note_places.find_explained_block)
@@ -125,15 +126,9 @@ def list_base_urls(sheet: Sheet) -> list[tuple[str, Node]]:
 @register.simple_tag
 def list_repeated_writes(sheet: Sheet) -> list[tuple[Node, str]]:
     """Return each contract with retries whose answer the signers haven't signed yet, and that answer."""
-    answers = []
-    for contract in sheet.root["contracts"]:
-        if contract.change == "removed" or not safety.has_retries(contract.stored):
-            continue
-        earlier = contract.earlier_self
-        is_new = sheet.before is None or contract.change == "added" or not safety.has_retries(earlier.stored)
-        if is_new or safety.describe(earlier) != safety.describe(contract):
-            answers.append((contract, safety.describe(contract)))
-    return answers
+    sentences = repeated_writes.list_new_sentences(sheet.before, sheet.record)
+    contracts = [contract for contract in sheet.root["contracts"] if contract.change != "removed"]
+    return [(contract, sentences[contract.stored.name]) for contract in contracts if contract.stored.name in sentences]
 
 
 @register.filter(name="body")

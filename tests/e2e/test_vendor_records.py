@@ -49,8 +49,7 @@ def write_calls(author):
     for line in (curl, "GET /v1/payment_intents/{id}", "POST /v1/refunds"):
         author.add(f"{API}.operations", line)
     author.insert_usual(f"{API}.operations.0", f"{POLICY}.retry")
-    author.page.get_by_label("The header that the provider obeys").fill("Idempotency-Key")
-    author.press("Yes, the provider obeys this header")
+    author.write(f"{API}.idempotent", "Yes, with the header Idempotency-Key")
     author.fill(f"{API}.operations.0.responses.0", status="200", body_example='{"id": "pi_1" // and more\n}')
     author.fill(f"{API}.authentication", rotation_period="90 days", rotation_process="Through Vault.")
     author.write(f"{API}.authentication.details", "The secret key is the user name")

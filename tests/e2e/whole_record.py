@@ -69,9 +69,8 @@ def write_contracts(author):
     endpoint = "https://127.0.0.1:9150/oauth/token"
     author.fill("contracts.0.authentication", token_endpoint=endpoint, rotation_process="Through Vault")
     author.insert_usual("contracts.0.policy.retry")
-    author.page.get_by_label("The header that the provider obeys").fill("X-Idempotency-Key")
-    author.input_count += 1
-    author.press("Yes, the provider obeys this header")
+    author.write("contracts.0.idempotent", "Yes, with the header Idempotency-Key")
+    author.write("contracts.0.idempotency_header", "X-Idempotency-Key")
     author.write("contracts.0.policy.retry.attempt_timeout_ms", "3000")
     author.fill("contracts.0.policy.timeouts", connect_ms="1000", read_ms="3000", total_ms="15000 ms")
     author.insert_usual("contracts.0.policy.circuit_breaker")

@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 
+from console.document import safety
 from console.document.blocks.lists import ListBlock, NewLine
 from console.document.inputs import typed_values
 from console.document.nodes import Block, Node
@@ -33,7 +34,7 @@ class ContractBlock(Block):
         for row in node["base_urls"] if node.stored.protocol == "grpc" else ():
             if row["url"].typed and (url := respell_grpc_address(row["url"].typed)) != row["url"].typed:
                 typed_values.read_text(row["url"], url, names)
-        return []
+        return safety.spread_answer(node)
 
     def list_risky_parts(self, node: Node) -> list[Node]:
         return node["base_urls"].children

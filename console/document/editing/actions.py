@@ -196,7 +196,6 @@ AFTER_TEXTS: dict[str, Callable[[Workspace], None]] = {
     "explain": block_actions.add_paragraph,
     **dict.fromkeys(WORDS, block_actions.answer_block),
     "insert": block_actions.insert_usual,
-    "answer": block_actions.answer_safety,
     "repair": repair,
     "take": take_proposal,
     "undo": history_actions.undo,

@@ -1,6 +1,6 @@
 """What can be said about a whole block: a paragraph beside it, the usual values, or an answer in place of it."""
 
-from console.document import offers, safety
+from console.document import offers
 from console.document.editing.workspace import Workspace
 from console.document.inputs import typed_values
 from console.document.note_places import find_chapter
@@ -25,13 +25,6 @@ def insert_usual(work: Workspace) -> None:
         raise Conflict("The record has changed, and these values no longer fit.", "Read them again.")
     offers.insert(block, offer.offer.content)
     work.outcome.remarks.append(f"Inserted into {block.block_path}. Undo takes it back.")
-
-
-def answer_safety(work: Workspace) -> None:
-    contract = work.require_node(work.edit.place)
-    if contract.contract is not contract or not safety.is_asked(contract):
-        raise Conflict("This question is no longer open.", "Read the contract again.")
-    safety.write_answer(contract, work.edit.text)
 
 
 def answer_block(work: Workspace) -> None:

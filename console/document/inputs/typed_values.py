@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from console.document import pickers
+from console.document import pickers, safety
 from console.document.inputs import answers, statuses
 from console.document.nodes import Node
 from console.fields import lists, quantity_fields
@@ -64,6 +64,8 @@ def describe_error(error: UnreadableText | InvalidRecord) -> str:
 def _to_plain(node: Node, text: str, names: pickers.Names) -> Any:
     if not text.strip():
         return None
+    if safety.is_reasoned_yes(node, text):
+        return True
     if _means_zero(node, text):
         return "PT0S" if node.spec.is_duration else 0
     if node.spec.is_slug and secret_text.mask_unfinished(text) != text:

@@ -51,7 +51,7 @@ class Canvas:
                 offered.append(node)
             elif node.is_stated:
                 stated.append(node)
-            elif form and node.spec.applies_to(protocol):
+            elif form and node.spec.applies_to(protocol) and (node.is_typed or not node.is_value):
                 offered.append(node)
         return stated, offered
 

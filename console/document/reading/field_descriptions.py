@@ -7,9 +7,11 @@ from typing import Any
 from django.utils.html import json_script
 from django.utils.safestring import SafeString
 
+from console.document import safety
 from console.document.blocks.listing import build_tree
 from console.document.inputs import answers
 from console.document.nodes import Node
+from console.document.pickers import SAFE_TO_REPEAT
 from console.fields.text import format_example
 from registry.design.custom_values import Definition
 from registry.design.record import DesignRecord
@@ -47,12 +49,14 @@ def describe_field(node: Node) -> dict[str, Any]:
     if node.parent and node.parent.index is not None:
         label = node.label
     choices = list(spec.choices)
-    if spec.kind == "yesno":
+    if node.pattern == SAFE_TO_REPEAT:
+        choices = safety.list_choices(node)
+    elif spec.kind == "yesno":
         choices = [("yes", "Yes"), ("no", "No")]
     description = {
         "label": label,
         "help": _write_help(node),
-        "kind": spec.kind,
+        "kind": "choice" if node.pattern == SAFE_TO_REPEAT else spec.kind,
         "choices": choices,
         "answers": answers.list_choices(node),
         "takesAnswer": answers.takes_answer(node),

@@ -10,8 +10,9 @@ from django.utils.safestring import SafeString
 
 from console.document.comparing import marking
 from console.document.nodes import NEW_ROW, Node
+from console.document.pickers import SAFE_TO_REPEAT
 from console.document.reading.drawing import Drawing
-from console.document.reading.field_descriptions import describe_custom_field
+from console.document.reading.field_descriptions import describe_custom_field, describe_field
 from console.document.sheet import Sheet
 from console.document.wording import format_value, format_waits
 from console.templatetags.notes import note_html
@@ -73,6 +74,8 @@ def draw_field_attributes(sheet: Sheet, node: Node) -> SafeString:
     attributes = format_html(' data-place="{}" data-text="{}"', node.id, sheet.names.write(node))
     if custom_field := sheet.names.find_custom_field(node):
         attributes += format_html(' data-field="{}"', json.dumps(describe_custom_field(node, custom_field)))
+    elif node.pattern == SAFE_TO_REPEAT:
+        attributes += format_html(' data-field="{}"', json.dumps(describe_field(node)))
     return attributes
 
 

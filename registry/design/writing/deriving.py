@@ -10,7 +10,7 @@ from ..record.contracts import Contract
 from ..record.events import Event
 from ..record.policy import Retry
 from ..record.topics import Topic
-from . import renames
+from . import renames, safe_to_repeat
 
 Item = TypeVar("Item", bound=Part)
 
@@ -21,6 +21,9 @@ def derive(before: DesignRecord, edited: DesignRecord) -> DesignRecord:
         record = _follow_event(record, old_event, event)
     record = _fill_sides(before, record)
     for old_contract, index, contract in iter_changed(before.contracts, record.contracts):
+        is_forbidden_now = contract.idempotent is False and old_contract.idempotent is not False
+        if is_forbidden_now and contract.policy.operations == old_contract.policy.operations:
+            record = addresses.replace(record, f"contracts.{index}", safe_to_repeat.forbid_repeats(contract))
         retry = _follow_delays(old_contract.policy.retry, contract.policy.retry)
         record = addresses.replace(record, f"contracts.{index}.policy.retry", retry)
     return record

@@ -7,6 +7,7 @@ from dataclasses import asdict
 from django.db import transaction
 from django.utils import timezone
 
+from registry.delivery import repeated_writes
 from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import Summary, find_largest_group, list_short_lines, summarize
 from registry.design.diff import assess
@@ -54,6 +55,8 @@ def attach(entry: ChangeSetEntry, review: Review) -> None:
 def describe_consequences(base: Revision, record: DesignRecord) -> Preview:
     """Return what a single review says beside its warnings."""
     others = [str(consequence) for consequence in assess(base.record, record) if consequence.verdict != "worse"]
+    for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
+        others.append(f"{name}: Is a write safe to repeat? {sentences}")
     if len(record.contracts) == 1:
         others = [sentence.removeprefix(f"{record.contracts[0].name}: ") for sentence in others]
     return {

@@ -7,7 +7,7 @@ from registry.access import permissions
 from registry.design import secret_text
 from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord
-from registry.design.writing import deriving
+from registry.design.writing import deriving, safe_to_repeat
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
 from registry.services.authoring.revisions import parse, replace
 from registry.services.review import pending, reviews, threads
@@ -37,7 +37,7 @@ def accept(comment: Comment, *, by: Person, seen_hash: str = "") -> Review | Non
     revision = thread.revision
     try:
         path = threads.require_subject(revision, thread)
-        record = documents.end_answers(documents.replace_value(revision.record, path, proposal.proposal))
+        record = documents.end_answers(safe_to_repeat.apply_suggestion(revision.record, path, proposal.proposal))
     except Invalid:
         raise Conflict("The record no longer has this field.", "Decline the proposal, or edit the draft.") from None
     except InvalidRecord as error:

@@ -11,6 +11,7 @@ from registry.access import permissions
 from registry.design import secret_text
 from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.writing import safe_to_repeat
 from registry.models import Comment, Integration, PendingComment, Person, Review, Revision, Thread
 from registry.services import locks
 from registry.services.audit import events
@@ -183,7 +184,7 @@ def _require_valid_proposal(revision: Revision, path: str, proposal: Any) -> Non
         return  # It was checked before it was masked, and can't be applied.
     record = revision.record
     try:
-        proposed_record = documents.replace_value(record, path, proposal)
+        proposed_record = safe_to_repeat.apply_suggestion(record, path, proposal)
     except InvalidRecord as error:
         problem = error.problems[0]
         raise Invalid([Problem("proposal", problem.message, problem.fix)]) from None

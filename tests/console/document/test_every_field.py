@@ -13,8 +13,8 @@ from tests.console.browsing import browse
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases
 
-NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name"}
-"""A hash follows from its file, and a custom field's name from its definition."""
+NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts.0.idempotent_by_nature"}
+"""A hash follows from its file, a custom field's name from its definition, and the last from *Safe to repeat*."""
 
 
 def store(document, by):

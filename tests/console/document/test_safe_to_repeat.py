@@ -8,6 +8,7 @@ from tests.console.browsing import browse, form
 from tests.console.document.blocks import (
     DESIGN,
     SLUG,
+    PlainForm,
     Window,
     insert_usual,
     load_revision,
@@ -34,10 +35,8 @@ def start_with_retries(person, kind):
 
 
 def answer(client, header, choice):
-    question = find_question(client)
-    assert not question.select("[checked], [selected], input.control[value]")
-    place = question.find(attrs={"name": "at"})["value"]
-    return client.post(question["action"], {"at": place, "text": [header, choice]})
+    text = {"no": "no", "nature": "yes, by its nature", "header": f"yes, with the header {header}"}[choice]
+    return Window(client).type("contracts.0.idempotent", text)
 
 
 @pytest.mark.slow
@@ -47,9 +46,9 @@ def answer(client, header, choice):
         ("rest", "no", (False, None), "No."),
         ("rest", "nature", (True, None), "Yes, by its nature."),
         ("rest", "header", (True, "X-Once"), "Yes, with the header X-Once, which the provider has to obey."),
-        ("grpc", "no", (None, None), "No, unless the settings of an operation say so."),
+        ("grpc", "no", (False, None), "No. The SDKs send each write once."),
         ("grpc", "nature", (True, None), "Yes, by its nature."),
-        ("graphql", "no", (None, None), "No, unless the settings of an operation say so."),
+        ("graphql", "no", (False, None), "No. The SDKs send each write once."),
     ],
 )
 def test_each_answer_is_stored_without_an_error_and_heads_the_review(
@@ -90,13 +89,34 @@ def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, 
 
 
 @pytest.mark.slow
-def test_a_header_needs_its_name_and_a_question_is_answered_once(catalog, ann):
-    client = start_with_retries(ann, "rest")
-    assert "The header's name is missing" in read_text(parse(answer(client, " ", "header").content))
-    answer(client, "", "no")
-    outcome = run_command(client, "answer", load_root().descend("contracts.0").pointer, "nature")
-    assert "no longer open" in outcome["message"]
-    assert load_revision().record.contracts[0].idempotent is False
+def test_the_plain_form_offers_three_answers_and_changes_between_them(catalog, ann):
+    start_with_retries(ann, "rest")
+    pointer = load_root().descend("contracts.0").pointer
+    answers = {
+        "yes, with the header Idempotency-Key": (True, None, "Idempotency-Key"),
+        "yes, by its nature": (True, True, None),
+        "no": (False, None, None),
+    }
+    for text, stored in answers.items():
+        block = PlainForm(ann, pointer)
+        offered = {option["value"] for option in block.html.select("[name='contracts.0.idempotent'] option")}
+        assert {value for value in offered if value.startswith("yes") or value == "no"} == answers.keys()
+        assert not block.html.select("[name='contracts.0.idempotent_by_nature']")
+        block.save({"contracts.0.idempotent": text}, act="done")
+        contract = load_revision().record.contracts[0]
+        assert (contract.idempotent, contract.idempotent_by_nature, contract.idempotency_header) == stored
+
+
+def test_submit_only_warns_of_own_retries_before_the_first_signed_ones(catalog, ann, sign):
+    client, url = start_with_retries(ann, "rest"), f"/integrations/{SLUG}/submit/"
+    page = client.get(url)
+    assert "the attempts multiply" in page.text
+    client.post(url, form(page, "submit"))
+    sign(Review.objects.get())
+    Window(client).type("contracts.0.policy.retry.max_retries", "1")
+    page = client.get(url)
+    assert "the attempts multiply" not in page.text
+    assert "The SDKs send any unlisted PUT or DELETE up to 2 times." in page.text
 
 
 @pytest.mark.slow

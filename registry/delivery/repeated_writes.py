@@ -1,0 +1,101 @@
+"""Says which writes a provider can receive more than once, and how often. Pure functions."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from registry.design.quantities.plurals import join_words
+from registry.design.record import DesignRecord, repeats
+from registry.design.record.contracts import CALL_PROTOCOLS, Contract, Operation
+from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
+from registry.design.record.policy import OperationPolicy
+
+from .operations import list_routes
+
+_UNLISTED = {"POST or PATCH": Operation(method="POST"), "PUT or DELETE": Operation(method="PUT")}
+
+
+def has_retries(contract: Contract) -> bool:
+    retries = [contract.policy.retry]
+    retries += [operation.retry for operation in contract.policy.operations]
+    retries += [environment.retry for environment in contract.policy.environments]
+    return contract.protocol in CALL_PROTOCOLS and any(retry.max_retries for retry in retries)
+
+
+def list_new_sentences(before: DesignRecord | None, record: DesignRecord) -> dict[str, str]:
+    """Return the sentences of each contract with retries, unless they were signed with the version before."""
+    earlier = {contract.name: contract for contract in before.contracts} if before else {}
+    sentences = {}
+    for contract in filter(has_retries, record.contracts):
+        old = earlier.get(contract.name)
+        if old != contract and (old is None or not has_retries(old) or describe(old) != describe(contract)):
+            sentences[contract.name or ""] = describe(contract)
+    return sentences
+
+
+def list_first_retries(before: DesignRecord | None, record: DesignRecord) -> list[str]:
+    """Return the names of the contracts that get retries for the first time."""
+    earlier = {contract.name for contract in filter(has_retries, before.contracts)} if before else set()
+    return [
+        contract.name
+        for contract in record.contracts
+        if contract.name and contract.name not in earlier and has_retries(contract)
+    ]
+
+
+def describe(contract: Contract) -> str:
+    """Return the answer to "Safe to repeat", and what follows from it."""
+    common = _describe_attempts(contract, "")
+    sentences = [_describe_answer(contract), common]
+    for own in contract.policy.environments:
+        if own.environment and (different := _describe_attempts(contract, own.environment)) != common:
+            sentences.append(f"In {own.environment}: {different}")
+    return " ".join(sentences)
+
+
+def _describe_answer(contract: Contract) -> str:
+    if contract.idempotent is False:
+        return "No."
+    if contract.idempotency_header:
+        return f"Yes, with the header {contract.idempotency_header}, which the provider has to obey."
+    if repeats.is_safe_by_nature(contract):
+        return "Yes, by its nature."
+    return "Yes, without a header." if contract.idempotent else "Not stated."
+
+
+def _describe_attempts(contract: Contract, environment: str) -> str:
+    """A refusal with 429 and a failed connection don't count, because the provider has done nothing."""
+    by_sdks, by_files = defaultdict(list), defaultdict(list)
+    common = contract.policy.for_environment(environment)
+    for name, operation, own_policy in _iter_writes(contract, environment):
+        retry = common.for_operation(own_policy).retry
+        call = repeats.build_call(contract, operation, own_policy)
+        if not retry.max_retries or not repeats.retries_doubtful_failures(contract, retry):
+            continue
+        if repeats.is_repeated(call):
+            by_sdks[retry.max_retries + 1].append(name)
+        elif repeats.is_repeated_by_files(call, is_reads_only=repeats.lists_only_reads(contract)):
+            by_files[retry.max_retries + 1].append(name)
+    sentences = [f"The SDKs send {join_words(names)} up to {count} times." for count, names in sorted(by_sdks.items())]
+    if not sentences:
+        sentences.append("The SDKs send each write once.")
+    for count, names in sorted(by_files.items()):
+        sentences.append(f"Generated files may send {join_words(names)} up to {count} times.")
+    return " ".join(sentences)
+
+
+def _iter_writes(contract: Contract, environment: str) -> Iterator[tuple[str, Operation, OperationPolicy]]:
+    """Yield the name of each kind of write, and the served policy that clients find for it."""
+    served: dict[tuple[str | None, str], OperationPolicy] = {}
+    for operation, own_policy in list_routes(contract, environment):
+        served.setdefault((operation.method, format_pattern(operation)), own_policy)
+    listed = [*list_ordinary_operations(contract), *(operation for operation, _ in list_own_policies(contract))]
+    writes = {
+        f"{write.method or ''} {write.path}".strip(): write
+        for write in listed
+        if write.path and write.method not in repeats.READS
+    }
+    for name, write in sorted(writes.items()):
+        yield name, write, served.get((write.method, format_pattern(write)), OperationPolicy())
+    kinds = _UNLISTED if contract.protocol == "rest" else {"call": Operation()}
+    for name, operation in kinds.items():
+        yield f"any unlisted {name}" if writes else f"any {name}", operation, OperationPolicy()
