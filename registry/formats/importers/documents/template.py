@@ -87,11 +87,6 @@ def parse_direction(raw: str) -> Values | None:
     return {role: system for role, system in systems.items() if system}
 
 
-def _parse_by_nature(raw: str) -> Values | None:
-    answer = {"yes": True, "no": False}.get(raw.strip().lower())
-    return None if answer is None else {"idempotent_by_nature": answer}
-
-
 def parse_idempotency(raw: str) -> Values | None:
     """Read `YES — use Idempotency-Key header`."""
     pattern = r"(YES|NO|—|-)?(?:,?\s*(?:[—–-]\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
@@ -162,7 +157,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "written by": ("contract.definition", build_choice_parser("written_by", contracts.Side)),
         "first load": ("contract.definition", single_parser("first_load")),
         "bad file": ("contract.definition", single_parser("bad_file")),
-        "idempotent by its nature": ("contract", _parse_by_nature),
+        "idempotent by its nature": ("contract", single_parser("idempotent_by_nature", parse_flag)),
         "idempotency key lifetime": ("contract", build_field_parser(contracts.Contract, "idempotency_key_lifetime")),
         "expected load": ("contract", build_field_parser(contracts.Contract, "expected_requests_per_minute")),
         "data classification": ("contract", build_choice_parser("classification", Classification)),
