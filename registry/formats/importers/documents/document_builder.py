@@ -67,6 +67,8 @@ class DocumentBuilder:
         """Lines that contradict each other, and tables that only resemble the template's."""
         self.remainders: dict[int, str] = {}
         """What a note has in place of a diagram's line."""
+        self.own_windows: dict[int, str] = {}
+        """By line, the cell that states the window in which a limit's field counts."""
         self.generated_lines: set[int] = set()
         """The cover, history and approvals."""
         self.diagram_lines: set[int] = set()

@@ -2,12 +2,11 @@
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from fractions import Fraction
 from typing import Any
 
 from registry.design.quantities import Quantity, UnclearQuantity, get_quantity, parse_duration
 from registry.design.quantities.numbers import DIGITS, format_number, parse_amount, parse_number
-from registry.design.quantities.times import get_unit_seconds, parse_lengths
+from registry.design.quantities.times import get_unit_seconds
 from registry.design.record.base import Part
 from registry.design.record.contracts import Authentication
 from registry.design.record.monitoring import Condition, Sampling
@@ -16,9 +15,9 @@ from registry.design.record.policy import CircuitBreaker, Retry
 from .blocks import strip_markdown, to_short_text
 from .parsed_values import ExplicitItem, FieldParser
 from .phrases import parse_identifier, parse_name
+from .windows import is_own_window
 
 ValueParser = Callable[[str], dict[str, Any] | None]
-_WINDOW_FILLER = re.compile(r"(?i)\b(?:sliding|rolling|fixed|window|calendar|utc|per|every|each|an?|one)\b|[/()-]|, ")
 _AMOUNT = re.compile(rf"({DIGITS}) ?[A-Za-z]*")
 _TEMPLATE_REMARK = re.compile(r"\s*\(keep `?processed_events`? for this duration\)$", re.IGNORECASE)
 
@@ -42,19 +41,12 @@ def append_unit(raw: str, others: Iterable[str]) -> str:
     return f"{raw} {unit}" if unit and parse_number(strip_markdown(raw)) else raw
 
 
-def parse_window(raw: str) -> list[Fraction]:
-    """Return the possible lengths in seconds of `60s sliding`, `per minute` or `daily`, or none."""
-    text = " ".join(_WINDOW_FILLER.sub(" ", to_short_text(raw)).split())
-    text = re.sub("(?i)^PT?(?=[0-9])|ly$", "", re.sub("(?i)daily", "day", text)).lower()
-    return [length for length, _ in parse_lengths(text) or parse_lengths(f"1 {text}") or parse_lengths(f"{text} s")]
-
-
 def build_window_parser(parser: ValueParser, field_seconds: int, windows: Sequence[str]) -> ValueParser:
     """Refuse a limit that isn't counted in `field_seconds` seconds: 30,000 a month allow more than 1,000 a day."""
 
     def parse(raw: str) -> dict[str, Any] | None:
         values = parser(raw)
-        others = [window for window in windows if field_seconds not in parse_window(window)]
+        others = [window for window in windows if not is_own_window(window, field_seconds)]
         if values and (amount := _AMOUNT.search(to_short_text(raw))):
             if {*parse_amount(amount[0]), *parse_amount(amount[1])}.isdisjoint(values.values()):
                 others.append(raw)

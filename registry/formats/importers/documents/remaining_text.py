@@ -39,8 +39,13 @@ def add_notes(
     ledger = Ledger(document, reader.name, reader.values_by_line, (*reader.report.left_out, *reader.report.understood))
     notes = _build_notes(reader, excluded, is_plain=is_plain)
     missing = ledger.find_missing_lines(reader.lines, [note for _, note in notes]) - excluded
-    _reopen_lines(reader, blocks, missing)
+    # An algorithm or a reset beside a window is kept as a note, but puts no value in doubt.
+    limiting_lines = set(missing)
+    if not missing.isdisjoint(reader.own_windows):
+        limiting_lines &= ledger.find_missing_lines(_remove_own_windows(reader), [note for _, note in notes])
+    _reopen_lines(reader, blocks, limiting_lines)
     setting_blocks = tuple(settle_live_values(reader, excluded | reader.generated_lines))
+    _reopen_lines(reader, blocks, missing - limiting_lines)
     notes = _build_notes(reader, excluded, is_plain=is_plain)
     if missing:
         missing = ledger.find_missing_lines(reader.lines, [note for _, note in notes]) - excluded
@@ -54,6 +59,13 @@ def add_notes(
         for line, note in leftovers.build_notes([rest], _list_titles(reader)):
             reader.add_note(line, note)
     return setting_blocks
+
+
+def _remove_own_windows(reader: MarkdownReader) -> list[str]:
+    lines = list(reader.lines)
+    for line, window in reader.own_windows.items():
+        lines[line - 1] = "".join(lines[line - 1].rsplit(window, 1))
+    return lines
 
 
 def _reopen_lines(reader: MarkdownReader, blocks: Sequence[Block], missing: set[int]) -> None:

@@ -14,7 +14,7 @@ from .comments import MARK
 from .document_builder import NOTHING, DocumentBuilder, Frame
 from .headings import CONDITION
 from .label_tables import has_one_value_column, is_header
-from .measures import append_unit, build_window_parser, parse_window
+from .measures import append_unit, build_window_parser
 from .parsed_values import ExplicitItem
 from .phrases import CHOICES
 from .settings import parse_setting
@@ -32,6 +32,7 @@ from .template import (
     split_row,
 )
 from .units import add_unit_of_label, has_own_remark
+from .windows import is_own_window, parse_window
 
 TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns"}
 COVER_COLUMNS = frozenset(("version", "date", "author", "changes", "role", "name", "signature"))
@@ -185,6 +186,8 @@ class TableReader(DocumentBuilder, ABC):
                 remarks.append(cell)
         if row in LIMIT_WINDOWS:
             parser = build_window_parser(parser, LIMIT_WINDOWS[row], windows)
+            if windows and is_own_window(windows[0], LIMIT_WINDOWS[row]):
+                self.own_windows[line] = windows[0]
         self.fill(line, label, raw_value, target, parser)
         if self.is_blank(raw_value):
             self.note_blank(line, f"{label} has no value for: {_format_row(cells)}")

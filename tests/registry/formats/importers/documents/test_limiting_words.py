@@ -157,6 +157,54 @@ def test_a_window_that_means_the_fields_own_gives_the_value(row):
     assert list(read_limit(row)[0]["policy"]["rate_limit"].values()) == [7]
 
 
+LIMITS_OF_TEMPLATE = "#### Rate Limiting\n\n| Limit | Value | Window | Action when exceeded |\n|--|--|--|--|\n"
+OWN_WINDOWS = {
+    "Requests per minute": (
+        *("60s token bucket", "Leaky bucket, 1 min", "60s (sliding window log)", "1 minute (60s)", "token bucket"),
+        *("60s, resets every minute", "per minute; resets at the top of the minute", "60s (GCRA)"),
+    ),
+    "Burst limit": ("1s using a token-bucket algorithm", "1s, refilled continuously"),
+    "Daily quota": (
+        *("24h (resets at midnight UTC)", "day, reset 02:00 Europe/Berlin", "Resets daily at 5 am UTC+1"),
+        *("24 hours from midnight", "calendar day (00:00–23:59 CET)", "resets at midnight Pacific Time"),
+    ),
+}
+RESTRICTIONS = (
+    *("{} per tenant", "{} (per API key)", "not {}", "{}, if enabled", "{} in staging", "{}?", "~~{}~~", "{} or 1h"),
+    *("{}, 09:00–17:00", "{}, never resets", "{}, resets hourly", "{}, resets on Mondays", "{}, no token bucket"),
+)
+
+
+@pytest.mark.parametrize("label", OWN_WINDOWS)
+@pytest.mark.parametrize("ticked_lines", [None, frozenset()], ids=["API", "console"])
+def test_an_algorithm_or_a_reset_beside_the_fields_window_keeps_the_value(label, ticked_lines):
+    for window in OWN_WINDOWS[label]:
+        contract, _ = read_contract(f"{LIMITS_OF_TEMPLATE}| {label} | 7 | {window} | |", ticked_lines)
+        assert list(contract.get("policy", {}).get("rate_limit", {}).values()) == [7], window
+
+
+@pytest.mark.parametrize(
+    ("action", "is_taken"), [("HTTP 429, Retry-After", True), ("HTTP 429, Retry-After in staging", False)]
+)
+def test_an_algorithm_is_kept_as_a_note_and_excuses_no_other_words(action, is_taken):
+    row = f"| Requests per minute | 7 | 60s token bucket | {action} |"
+    contract, notes = read_contract(LIMITS_OF_TEMPLATE + row, frozenset())
+    assert ("policy" in contract) == is_taken
+    assert "token bucket" in str(notes)
+
+
+@pytest.mark.parametrize("restriction", RESTRICTIONS)
+def test_a_scope_a_condition_or_a_negation_beside_the_window_stays_a_question(restriction):
+    for label, windows in OWN_WINDOWS.items():
+        for window in windows:
+            assert "policy" not in read_limit(f"{label} | 7 | {restriction.format(window)}")[0], window
+
+
+@pytest.mark.parametrize("window", [*OWN_WINDOWS["Burst limit"], *OWN_WINDOWS["Daily quota"]])
+def test_the_window_of_another_field_stays_a_question(window):
+    assert "policy" not in read_limit(f"Requests per minute | 7 | {window}")[0]
+
+
 @pytest.mark.parametrize(
     "text",
     [
