@@ -1,4 +1,4 @@
-"""Which release's behaviour programs get where 0.4.0 and 0.5.0 contradict each other (ADR 44)."""
+"""Which release's behaviour programs get where two releases contradict each other (ADR 44)."""
 
 from django.db import models
 from django.db.models import Q
@@ -8,6 +8,8 @@ class Compatibility(models.Model):
     """Has at most one row. It isn't part of the organisation, whose row means that the registry was set up."""
 
     follows_0_4 = models.BooleanField(default=False)
+    follows_0_6 = models.BooleanField(default=False, db_default=False)
+    """Whether a request that doesn't choose gets 0.6.0's sides for a sheet, and its verdict on a base URL."""
     has_binding_wider_checks = models.BooleanField(default=False, db_default=False)
     """Whether findings about what is really served have their rule's severity. Otherwise they are hints (ADR 47)."""
 
@@ -20,6 +22,10 @@ class Compatibility(models.Model):
     @classmethod
     def is_on(cls) -> bool:
         return cls.objects.filter(follows_0_4=True).exists()
+
+    @classmethod
+    def has_defaults_of_0_6(cls) -> bool:
+        return cls.objects.filter(follows_0_6=True).exists()
 
     @classmethod
     def are_wider_checks_binding(cls) -> bool:

@@ -223,6 +223,15 @@ def test_a_database_that_has_pins_keeps_them(restored):
     assert pins == [("0.6.0",), ("0.6.0",), ("",), ("0.7.0",), ("",)]
 
 
+@pytest.mark.parametrize(
+    ("restored", "is_on"), [(dump, dump == FORMATS[5]) for dump in FORMATS], ids=FORMAT_NAMES, indirect=["restored"]
+)
+def test_only_a_database_straight_from_0_6_keeps_its_defaults(restored, is_on):
+    with psycopg.connect(restored) as database:
+        assert database.execute("SELECT FROM registry_compatibility WHERE follows_0_6").rowcount == is_on
+        assert database.execute("SELECT FROM registry_deadlettersource WHERE removes_mapped_fields").rowcount == is_on
+
+
 def dump_schema(database_url):
     """Return the schema of a database by line, without type casts, which PostgreSQL writes in several ways."""
     command = [str(find_postgres_bin() / "pg_dump"), "--schema-only", "--no-owner", "--no-privileges", database_url]

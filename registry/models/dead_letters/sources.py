@@ -105,6 +105,8 @@ class DeadLetterSource(models.Model):
     """The fields of an envelope that hold the message that failed."""
     is_original_base64 = models.BooleanField(default=False, db_default=False)
     removed_headers = ArrayField(models.CharField(max_length=200), default=list, db_default=[])
+    removes_mapped_fields = models.BooleanField(default=False, db_default=False)
+    """Whether a Redis entry also loses its mapped failure fields. Only an upgrade straight from 0.6.0 turns it on."""
     is_regrouping = models.BooleanField(default=False, db_default=False)
     """Whether stale messages also get their cause anew."""
     schemas_hash = models.CharField(max_length=64, blank=True, db_default="")
