@@ -2,6 +2,7 @@
 
 from copy import copy
 from http import HTTPStatus
+from typing import Any
 
 from django import forms
 from django.contrib import messages
@@ -46,13 +47,20 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
             "is_original_base64": "It is in Base64",
             "original_key_field": "Original key",
             "original_headers_field": "Original headers",
+            "removes_mapped_fields": "Remove the mapped failure fields",
         }
         fields = tuple(labels)
         help_texts = {
             "origin_header": "The topic or queue in which it failed.",
             "id_header": "If it has no other.",
             "original_message_field": "If a dead letter is an envelope. A redrive then sends only this field.",
+            "removes_mapped_fields": "As release 0.6.0 did. Once you turn this off, name them under Headers to remove.",
         }
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        if not self.instance.removes_mapped_fields:
+            del self.fields["removes_mapped_fields"]
 
     def clean_removed_headers(self) -> list[str]:
         self.instance.removed_headers = self.cleaned_data["removed_headers"].replace(",", " ").split()

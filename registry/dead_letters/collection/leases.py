@@ -44,7 +44,7 @@ class SourceLease:
         self.source.origin_aliases = current.origin_aliases
         self.source.partitioner = current.partitioner
         self.source.allowed_destinations = current.allowed_destinations
-        for name in (*CONVENTIONS, "removed_headers"):
+        for name in (*CONVENTIONS, "removed_headers", "removes_mapped_fields"):
             setattr(self.source, name, getattr(current, name))
         self.design.mask = Mask(current.masked)
         self.design.writer_schemas = SourceSchemas(self.source)

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, envelopes
+from registry.dead_letters.content import conventions, envelopes, flat_entries
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, find_meaning
@@ -16,7 +16,7 @@ MAX_DEPTH = 3
 
 
 def suggest(source: DeadLetterSource, payloads: Sequence[PlainPayload]) -> dict[str, Any]:
-    """Return the most frequent name for each convention that the source doesn't have yet."""
+    """Return the most frequent name for each convention that the source doesn't have yet, and fields to remove."""
     counts = Counter(pair for payload in payloads for pair in _list_candidates(source, payload))
     suggestions: dict[str, Any] = {}
     for (convention, name), _ in counts.most_common():
@@ -24,7 +24,19 @@ def suggest(source: DeadLetterSource, payloads: Sequence[PlainPayload]) -> dict[
             suggestions.setdefault(convention, name)
     if not suggestions.get("is_original_base64"):
         suggestions.pop("is_original_base64", None)
+    if sent_names := _list_sent_failure_names(source, payloads):
+        suggestions["removed_headers"] = ", ".join([*source.removed_headers, *sent_names])
     return suggestions
+
+
+def _list_sent_failure_names(source: DeadLetterSource, payloads: Sequence[PlainPayload]) -> list[str]:
+    """Return the mapped failure fields of Redis entries that a redrive would send."""
+    if source.original_message_field or source.removes_mapped_fields:
+        return []
+    names = set()
+    for payload in payloads:
+        names.update(flat_entries.list_failure_names(source, flat_entries.list_fields(source, payload)))
+    return sorted(names - {name.removeprefix("$.") for name in source.removed_headers})
 
 
 def _list_candidates(source: DeadLetterSource, payload: PlainPayload) -> Iterator[tuple[str, str | bool]]:

@@ -1,7 +1,12 @@
 """The consumer gets what it got before: a Redis entry's fields, and a Kafka message's partition."""
 
-import pytest
+import json
 
+import pytest
+from django.test import Client
+from django.urls import reverse
+
+from registry.configuration.dead_letters import SourceSettingsEntry
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import flat_entries
 from registry.dead_letters.content.payloads import PlainPayload
@@ -9,6 +14,8 @@ from registry.dead_letters.origins import Destination
 from registry.dead_letters.redrives import messages
 from registry.models import Broker, DeadLetterSource
 from registry.models.dead_letters.sources import CONVENTIONS
+from registry.services.accounts import tokens
+from tests.console.browsing import browse, form, text
 from tests.registry.dead_letters.redrives import redriving
 
 OWN_FIELDS = [
@@ -34,7 +41,7 @@ def test_redis_entry_only_loses_the_fields_that_its_source_names(source, stream,
     stream.client.delete(dead)
     DeadLetterSource.objects.update(read_through_at=redriving.get_future_time(2))
     job = redriving.drive(start_redrive())
-    kept_failure = {name: text for name, text in FAILURE.items() if name not in removed_names}
+    kept_failure = {name: FAILURE[name] for name in FAILURE if name not in removed_names}
     entries = [
         {name: entry[name] for name in entry if not name.startswith("x-registry-")} for entry in stream.messages()
     ]
@@ -42,6 +49,67 @@ def test_redis_entry_only_loses_the_fields_that_its_source_names(source, stream,
     assert job.plan["suspected_envelopes"] == 0
     removals = [row for row in job.plan["differences"] if row["text"].startswith("The field")]
     assert sorted(row["text"] for row in removals) == [f"The field {name} is removed." for name in removed_names]
+
+
+@pytest.fixture
+def mapped_source(source, stream):
+    """A source with one entry, whose failure fields are mapped."""
+    dead = f"{stream.name}.flat"
+    mapping = {"error_message_header": "$.error", "attempts_header": "$.tries", "origin_header": "original_stream"}
+    DeadLetterSource.objects.update(place=dead, **mapping)
+    stream.client.xadd(dead, {"order": "1", "original_stream": stream.name, "error": "No price", "tries": "5"})
+    collecting.collect(source.pk)
+    stream.client.delete(dead)
+    DeadLetterSource.objects.update(read_through_at=redriving.get_future_time(2))
+    return source
+
+
+def list_sent_names(stream):
+    [entry] = stream.messages()
+    return [name for name in entry if not name.startswith("x-registry-")]
+
+
+@pytest.mark.parametrize("changes", [{}, {"retention_days": 9}], ids=["unchanged", "changed"])
+def test_a_source_of_0_6_removes_mapped_fields_after_its_configuration_is_applied(
+    mapped_source, stream, start_redrive, ada, changes
+):
+    _, secret = tokens.issue_personal(name="ci", person=ada, by=ada)
+    client = Client(headers={"Authorization": f"Bearer {secret}"})
+    entry = client.get(f"/api/v1/dead-letter-sources/{mapped_source.pk}").json()
+    entry = {name: entry[name] for name in SourceSettingsEntry.model_fields} | changes
+    DeadLetterSource.objects.update(removes_mapped_fields=True)
+
+    files = {"sources.json": json.dumps({"dead-letter-sources": [entry]})}
+    response = client.post("/api/v1/apply", {"configuration": files}, "application/json")
+    redriving.drive(start_redrive())
+
+    assert response.status_code == 200, response.text
+    assert list_sent_names(stream) == ["order"]
+
+
+def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, start_redrive, cora):
+    client, url = browse(cora), reverse("source-conventions", args=[mapped_source.pk])
+    proposal = "Headers to remove: error, original_stream, tries"
+    assert proposal in text(client.get(url))
+
+    saved_page = client.post(url, form(client.get(f"{url}?suggest=1"), "conventions"), follow=True)
+    redriving.drive(start_redrive())
+
+    assert proposal not in text(saved_page)
+    assert list_sent_names(stream) == ["order"]
+
+
+def test_a_source_of_0_6_removes_mapped_fields_until_that_is_turned_off(mapped_source, cora):
+    DeadLetterSource.objects.update(removes_mapped_fields=True)
+    client, url = browse(cora), reverse("source-conventions", args=[mapped_source.pk])
+    fields = form(client.get(url), "conventions")
+
+    assert "removes_mapped_fields" in fields
+    client.post(url, fields | {"removes_mapped_fields": "on"})
+    assert DeadLetterSource.objects.get().removes_mapped_fields
+    del fields["removes_mapped_fields"]
+    assert "Remove the mapped failure fields" not in text(client.post(url, fields, follow=True))
+    assert not DeadLetterSource.objects.get().removes_mapped_fields
 
 
 def test_redis_entry_is_never_emptied():
