@@ -110,6 +110,7 @@ OTHER_PAGES = (
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),
     Page("Tags", "organisation", "#tags", words="labels"),
     Page("Compatibility with 0.4.0", "compatibility", words="upgrade older programs switch"),
+    Page("Defaults of 0.6.0", "earlier-defaults", words="upgrade older programs switch"),
     Page("Withheld text", "withholdings", words="secret leak redact hide", is_open_to=_is_internal),
     Page("Teams", "teams"),
     Page(

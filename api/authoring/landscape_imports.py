@@ -6,7 +6,7 @@ from rest_framework.request import Request
 
 from api import bodies, query_params
 from api.auth import get_person
-from api.authoring import imports
+from api.authoring import earlier_defaults, imports
 from api.endpoints import Endpoint
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from api.shapes import Shape
@@ -54,6 +54,7 @@ class LandscapeImport(Endpoint):
             query_parameter(
                 "correct", "Whether to correct untouched drafts of an earlier file. Default: false", BOOLEANS
             ),
+            earlier_defaults.GUESS_SIDES,
         ),
         operation_id="import_landscape",
     )
@@ -61,12 +62,15 @@ class LandscapeImport(Endpoint):
         """Read a CSV file, an Excel workbook, a Backstage catalog or a zip archive of these, and create what is new."""
         by = get_person(request)
         permissions.require_landscape_importer(by)
-        params = query_params.parse(request, {"filename": (), "apply": BOOLEANS, "correct": BOOLEANS})
+        params = query_params.parse(
+            request, {"filename": (), "apply": BOOLEANS, "correct": BOOLEANS, "guess_sides": BOOLEANS}
+        )
         plan = landscape_imports.build_plan(
             bodies.to_utf8(request._request, imports.read_file(request)),
             params["filename"],
             by=by,
             corrects=params["correct"] == "true",
+            guesses_sides=earlier_defaults.should_guess_sides(params["guess_sides"]),
         )
         if applied := params["apply"] == "true":
             landscape_imports.apply(plan, by=by)

@@ -9,7 +9,7 @@ from rest_framework.response import Response
 
 from api import bodies, pins
 from api.auth import get_person
-from api.authoring import record_responses
+from api.authoring import earlier_defaults, record_responses
 from api.authoring.shapes import Difference
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
@@ -67,6 +67,9 @@ class RecordFiles(Shape):
     draft is not submitted if the file equals it."""
     change_set: Text = ""
     """A title. With one, the reviews become a change set, which each signer signs with one confirmation."""
+    base_urls: Literal["compare", "ignore"] | None = None
+    """With `compare`, another path in a base URL is breaking in this answer, but not in a review. Default: `ignore`,
+    unless the defaults of 0.6.0 are on."""
 
 
 class RecordFilesToApply(RecordFiles):
@@ -201,8 +204,9 @@ class Plan(Endpoint):
     def post(self, request: Request) -> RecordPlan:
         """Check design records and configuration, and compare them with the registry. Nothing is saved."""
         body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
-        plan, steps = folders.build_plan(_build_folder(body, request), by=get_person(request))
-        return _serialize_plan(plan, steps, is_applied=False)
+        folder = _build_folder(body, request)
+        plan, steps = folders.build_plan(folder, by=get_person(request))
+        return _serialize_plan(plan, steps, folder.records, is_applied=False)
 
 
 class Apply(Endpoint):
@@ -215,14 +219,17 @@ class Apply(Endpoint):
         by = get_person(request)
         permissions.require_file_applier(by)
         body = bodies.parse_body(request, RecordFilesToApply, max_size=MAX_BODY_SIZE)
+        folder = _build_folder(body, request)
         plan, steps = folders.apply(
-            _build_folder(body, request),
+            folder,
             state=body.configuration_state,
             record_states=body.states,
             change_note=body.change_note,
             by=by,
         )
-        return build_json_response(_serialize_plan(plan, steps, is_applied=True), headers={"Cache-Control": "no-store"})
+        return build_json_response(
+            _serialize_plan(plan, steps, folder.records, is_applied=True), headers={"Cache-Control": "no-store"}
+        )
 
 
 def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
@@ -239,11 +246,14 @@ def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
         description_files,
         body.change_set,
         pins.get_pinned_release(request),
+        compares_base_urls=earlier_defaults.should_compare_base_urls(body.base_urls),
     )
     return folders.Folder(body.configuration, body.prune, records)
 
 
-def _serialize_plan(plan: configuration_plans.Plan, steps: list[plans.Step], *, is_applied: bool) -> RecordPlan:
+def _serialize_plan(
+    plan: configuration_plans.Plan, steps: list[plans.Step], request: plans.PlanRequest, *, is_applied: bool
+) -> RecordPlan:
     changes = [
         ConfigurationChange.from_attributes(
             change,
@@ -256,12 +266,12 @@ def _serialize_plan(plan: configuration_plans.Plan, steps: list[plans.Step], *, 
     ]
     problems = [ConfigurationProblem(**asdict(problem)) for problem in plan.problems]
     return RecordPlan(
-        items=[_serialize_step(step) for step in steps],
+        items=[_serialize_step(step, request) for step in steps],
         configuration=ConfigurationPlan(changes=changes, unchanged=plan.unchanged, problems=problems, state=plan.state),
     )
 
 
-def _serialize_step(step: plans.Step) -> PlanStep:
+def _serialize_step(step: plans.Step, request: plans.PlanRequest) -> PlanStep:
     findings = [
         FileFinding.from_attributes(
             finding, line=line, severity=finding.severity.value, justification=step.justifications.get(finding.key, "")
@@ -275,7 +285,9 @@ def _serialize_step(step: plans.Step) -> PlanStep:
     if step.file:
         record = step.file.record
         if step.current:
-            verdict = verdicts.judge_draft(in_force, step.current, record, step.changed_descriptions)
+            verdict = verdicts.judge_draft(
+                in_force, step.current, record, step.changed_descriptions, compares_base_urls=request.compares_base_urls
+            )
         difference = record_responses.serialize_difference(old, record, "file", step.since_newest)
     return PlanStep.from_attributes(
         step,

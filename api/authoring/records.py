@@ -10,6 +10,7 @@ from rest_framework.response import Response
 
 from api import bodies, etags, pins, query_params
 from api.auth import get_person
+from api.authoring import earlier_defaults
 from api.authoring import shapes as record_shapes
 from api.authoring.record_responses import (
     select_for_response,
@@ -300,6 +301,7 @@ class Diff(Endpoint):
                 "from", "The older version. Default: the one in force, or an empty record if there is none"
             ),
             query_parameter("to", "The newer version. Default: the newest"),
+            earlier_defaults.BASE_URLS,
         ),
         operation_id="compare_versions",
     )
@@ -308,13 +310,15 @@ class Diff(Endpoint):
 
         A version is a saved version, or one that was submitted under its own number and edited afterwards.
         """
-        params = query_params.parse(request, {"from": (), "to": ()})
+        params = query_params.parse(request, {"from": (), "to": (), "base_urls": earlier_defaults.BASE_URL_CHOICES})
         owner = get_integration(slug)
         if owner.current is None:
             raise Http404
         old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
         new = get_version(owner, params["to"] or owner.current.version)
-        return serialize_difference(old, new.record, new.number, verdicts.judge(old, new))
+        compares_base_urls = earlier_defaults.should_compare_base_urls(params["base_urls"])
+        verdict = verdicts.judge(old, new, compares_base_urls=compares_base_urls)
+        return serialize_difference(old, new.record, new.number, verdict)
 
 
 class ReviewList(Endpoint):

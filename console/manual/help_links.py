@@ -88,6 +88,7 @@ ROUTES_BY_PAGE = {
     "administer/audit.md": ("/trail/", "/data-flows/"),
     "administer/audit.md#verify-a-signature": ("/verify/", f"{INTEGRATION}/evidence/"),
     "operate/compatibility.md": ("/organisation/compatibility/",),
+    "operate/earlier-defaults.md": ("/organisation/earlier-defaults/",),
     "operate/self-check.md": ("/problems/self-check/",),
     "operate/set-up.md": ("/set-up/", "/organisation/", "/tags/"),
     "reference/rules.md": ("/rules/",),

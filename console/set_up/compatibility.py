@@ -1,4 +1,4 @@
-"""The switch for the behaviour of release 0.4.0. All users can read what it does."""
+"""The switches for the behaviour of releases 0.4.0 and 0.6.0. All users can read what they do."""
 
 from django.contrib import messages
 from django.http import HttpResponse
@@ -30,3 +30,24 @@ def turn_off(request: PageRequest) -> HttpResponse:
     compatibility.switch(follows_0_4=False, by=get_user(request))
     messages.success(request, "Compatibility with 0.4.0 is turned off.")
     return redirect("compatibility")
+
+
+@require_safe
+def show_defaults(request: PageRequest) -> HttpResponse:
+    may_manage = permissions.may_manage_catalog(get_user(request))
+    context = {"is_on": Compatibility.has_defaults_of_0_6(), "may_manage": may_manage}
+    return render(request, "console/set_up/earlier_defaults.html", context)
+
+
+@require_POST
+def turn_defaults_on(request: PageRequest) -> HttpResponse:
+    compatibility.switch_defaults(follows_0_6=True, by=get_user(request))
+    messages.success(request, "The defaults of 0.6.0 are turned on.")
+    return redirect("earlier-defaults")
+
+
+@require_POST
+def turn_defaults_off(request: PageRequest) -> HttpResponse:
+    compatibility.switch_defaults(follows_0_6=False, by=get_user(request))
+    messages.success(request, "The defaults of 0.6.0 are turned off.")
+    return redirect("earlier-defaults")

@@ -55,6 +55,7 @@ FULL = [
     ("systems", {}, "", 15),
     ("organisation", {}, "", 10),
     ("compatibility", {}, "", 10),
+    ("earlier-defaults", {}, "", 10),
     ("data-flows", {}, "?classification=unclassified", 15),
     ("confirm", {"slug": "orders-to-payments"}, "", 10),
     ("system", {"slug": "order-service"}, "", 25),

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from ..compatibility import Effect, to_key
+from ..compatibility.access import compare_http_addresses, find_path_prefix
 from ..compatibility.documents import normalize_media_type
 from ..compatibility.effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, merge
 from ..compatibility.messages import SECOND_MESSAGE
@@ -54,14 +55,17 @@ _DEFAULTS = {"media_type": "application/json", "request_media_type": "applicatio
 _WIDENINGS = (("integer", "number"), ("integer", "string"), ("number", "string"), ("boolean", "string"))
 """A parameter is sent as text, so a string accepts every number."""
 _TOPIC_KIND = re.compile(rf"topics{_ITEM}\.kind")
+_BASE_URL = re.compile(rf"contracts{_ITEM}\.base_urls{_ITEM}\.url")
 _EVENT = re.compile(rf"events{_ITEM}")
 _SCOPES = re.compile(rf"contracts{_ITEM}\.authentication\.scopes")
 _SOURCE = re.compile(rf"contracts{_ITEM}\.definition\.(proto|graphql)")
 
 
-def judge_changes(old: DesignRecord, new: DesignRecord, changes: list[Change]) -> Iterator[tuple[Change, list[Effect]]]:
+def judge_changes(
+    old: DesignRecord, new: DesignRecord, changes: list[Change], *, compares_base_urls: bool = False
+) -> Iterator[tuple[Change, list[Effect]]]:
     """Yield the changes that have effects on other programs, with these effects."""
-    judge = _Judge(old, new)
+    judge = _Judge(old, new, compares_base_urls=compares_base_urls)
     for change in changes:
         is_order_only = change.kind == "moved" and not re.fullmatch(_COLUMN, change.path)
         if change.kind != "reformatted" and not is_order_only and (effects := merge(judge.list_effects(change))):
@@ -87,8 +91,9 @@ def format_operation(operation: Operation) -> str:
 
 
 class _Judge:
-    def __init__(self, old: DesignRecord, new: DesignRecord) -> None:
+    def __init__(self, old: DesignRecord, new: DesignRecord, *, compares_base_urls: bool) -> None:
         self.old, self.new = old, new
+        self.compares_base_urls = compares_base_urls
         self.sources = SourceComparer()
         self.parts: dict[tuple[int, str], Any] = {}
 
@@ -102,6 +107,8 @@ class _Judge:
             yield _build_effect(change, "Callers whose tokens lack a new scope are refused")
         if _TOPIC_KIND.fullmatch(change.path) and "queue" in (change.before, change.after):
             change = replace(change, kind="changed", before=change.before or "topic", after=change.after or "topic")
+        if self.compares_base_urls:
+            yield from self._judge_base_url(change)
         yield from self._judge_second_event(change)
         if self._is_beyond_comparison(change):
             yield Effect("not_compared", _get_subject(change), f"{change.label.split(' › ')[-1]} changed", _UNREAD)
@@ -113,6 +120,17 @@ class _Judge:
                 return
         if match := _OWNER.fullmatch(change.was or change.path):
             yield from self._judge_field(change, self._resolve(self.old, match[1]), match[2])
+
+    def _judge_base_url(self, change: Change) -> Iterator[Effect]:
+        if change.kind == "changed" and _BASE_URL.fullmatch(change.path):
+            if find_path_prefix(change.before) != find_path_prefix(change.after):
+                yield _build_effect(change, "Clients that use the old address can fail")
+        if change.kind == "added" and _BASE_URL.fullmatch(f"{change.path}.url"):
+            pointer = "".join(pointers.split(change.path)[:2])
+            before, after = self._resolve(self.old, pointer), self._resolve(self.new, pointer)
+            if before and before.operations and not before.base_urls:
+                urls = [row.url or "" for row in after.base_urls]
+                yield from (effect for effect in compare_http_addresses([], urls, ()) if effect.verdict != "harmless")
 
     def _judge_second_event(self, change: Change) -> Iterator[Effect]:
         if change.kind == "added" and _EVENT.fullmatch(change.path) and (topic := change.after.get("topic")):

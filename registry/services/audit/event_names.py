@@ -149,7 +149,7 @@ LABELS: dict[str, str] = {
     "organisation.set_up": "Organisation set up",
     "organisation.changed": "Organisation changed",
     "organisation.review_mode_changed": "Review mode changed",
-    "organisation.compatibility_changed": "Compatibility with 0.4.0 turned on or off",
+    "organisation.compatibility_changed": "Compatibility with an earlier release turned on or off",
     "organisation.rules_changed": "Rule for wording, checks or verdicts changed",
     "view.saved": "Shared view saved",
     "view.changed": "Shared view changed",

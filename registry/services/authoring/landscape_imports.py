@@ -59,7 +59,13 @@ class Plan:
 
 
 def build_plan(
-    content: bytes, filename: str, *, by: Person, answers: Mapping[str, str] | None = None, corrects: bool = False
+    content: bytes,
+    filename: str,
+    *,
+    by: Person,
+    answers: Mapping[str, str] | None = None,
+    corrects: bool = False,
+    guesses_sides: bool = False,
 ) -> Plan:
     """Read a file, and compare it with the registry. Raises Invalid with the file and line."""
     permissions.require_landscape_importer(by)
@@ -73,7 +79,9 @@ def build_plan(
         custom_fields[custom_field.subject].append(custom_field.definition)
     environments = [] if answers is None else list(starting.load_environments())
     with uploads.convert_errors(filename):
-        contents = landscape.read(content, filename, systems, teams, custom_fields, answers, environments)
+        contents = landscape.read(
+            content, filename, systems, teams, custom_fields, answers, environments, guesses_sides=guesses_sides
+        )
     may_manage = permissions.may_manage_catalog(by)
     may_edit = permissions.may_edit(by)
     digest = compute_digest(content)

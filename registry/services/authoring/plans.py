@@ -53,6 +53,8 @@ class PlanRequest:
     """The title of a change set for the reviews."""
     pinned_release: str = ""
     """The fields that this release doesn't have keep their values."""
+    compares_base_urls: bool = False
+    """Only changes the verdicts of the plan, never that of a review."""
 
 
 @dataclass(slots=True)
@@ -153,7 +155,9 @@ def _compare(step: Step, record: DesignRecord, request: PlanRequest) -> None:
         step.has_descriptions = True
         step.changed_descriptions = planned_descriptions.read_changed(step.revision, record, files)
     if step.current:
-        step.since_newest = verdicts.judge_import(step.current, record, step.changed_descriptions)
+        step.since_newest = verdicts.judge_import(
+            step.current, record, step.changed_descriptions, compares_base_urls=request.compares_base_urls
+        )
 
 
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:

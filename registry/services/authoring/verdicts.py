@@ -27,9 +27,13 @@ def judge_draft(
     draft: Revision,
     record: DesignRecord | None = None,
     incoming: Sequence[importers.Description] = (),
+    *,
+    compares_base_urls: bool = False,
 ) -> Verdict:
     """Judge a version against `base`, the one in force. `record` and `incoming` stand for what isn't saved yet."""
-    return judge(to_version(base) if base else None, to_version(draft), record, incoming)
+    return judge(
+        to_version(base) if base else None, to_version(draft), record, incoming, compares_base_urls=compares_base_urls
+    )
 
 
 def judge(
@@ -37,6 +41,8 @@ def judge(
     new: Version,
     record: DesignRecord | None = None,
     incoming: Sequence[importers.Description] = (),
+    *,
+    compares_base_urls: bool = False,
 ) -> Verdict:
     """Judge the changes from one version to another."""
     if old is None:
@@ -47,7 +53,8 @@ def judge(
     changes = [change for change in changes if change[0] not in replaced_names]
     changes += _compare_incoming(old.revision, incoming)
     has_ended_unapproved = review is not None and review.state not in (Review.State.OPEN, Review.State.APPROVED)
-    verdict = _judge(old.record, record or new.record, changes, review if has_ended_unapproved else None)
+    ended_round = review if has_ended_unapproved else None
+    verdict = _judge(old.record, record or new.record, changes, ended_round, compares_base_urls=compares_base_urls)
     verdict.dispute = review.dispute if review and old.revision.pk == new.revision.based_on_id else ""
     if record is not None and new.revision.approved_at:
         # The text will start a draft, which gets today's rules and not those of the last review.
@@ -79,9 +86,16 @@ def _accepts_extended_examples(review: Review | None) -> bool:
     return review.accepts_extended_examples
 
 
-def judge_import(draft: Revision, record: DesignRecord, incoming: Iterable[importers.Description]) -> Verdict:
+def judge_import(
+    draft: Revision,
+    record: DesignRecord,
+    incoming: Iterable[importers.Description],
+    *,
+    compares_base_urls: bool = False,
+) -> Verdict:
     """Judge what an import would change in a draft, before it is saved."""
-    return apply_own_rules(_judge(draft.record, record, _compare_incoming(draft, incoming)))
+    changes = _compare_incoming(draft, incoming)
+    return apply_own_rules(_judge(draft.record, record, changes, compares_base_urls=compares_base_urls))
 
 
 def _compare_incoming(revision: Revision, incoming: Iterable[importers.Description]) -> list[_DescriptionChange]:
@@ -96,7 +110,12 @@ def _compare_incoming(revision: Revision, incoming: Iterable[importers.Descripti
 
 
 def _judge(
-    before: DesignRecord, after: DesignRecord, changes: list[_DescriptionChange], ended_round: Review | None = None
+    before: DesignRecord,
+    after: DesignRecord,
+    changes: list[_DescriptionChange],
+    ended_round: Review | None = None,
+    *,
+    compares_base_urls: bool,
 ) -> Verdict:
     """API descriptions are compared with each other. The records are only compared in what these didn't change."""
     described: dict[str, list[Effect]] = {}
@@ -118,7 +137,7 @@ def _judge(
                 expected, overwritten = _apply_description(expected, previous, current)
                 own_effects += overwritten
     edits = None if expected is before else _list_edits(before, expected, after)
-    verdict = diff.judge_records(expected, after, changes=edits)
+    verdict = diff.judge_records(expected, after, changes=edits, compares_base_urls=compares_base_urls)
     verdict.effects = merge([*own_effects, *verdict.effects])
     verdict.described_effects = described
     verdict.unused_effects = unused_effects

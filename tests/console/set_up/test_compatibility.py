@@ -96,3 +96,14 @@ def test_cached_files_and_the_consoles_files_follow_the_switch(db, client, tmp_p
     client.force_login(session.author)
     assert "for compatibility with 0.4.0" in client.get("/integrations/base/libraries/p-retry/").text
     assert "if the differences say “for compatibility with 0.4.0”" in client.get(PAGE).text
+
+
+def test_only_an_administrator_switches_the_defaults_of_0_6(client, ada, ann):
+    page = "/organisation/earlier-defaults/"
+    client.force_login(ann)
+    assert client.post(f"{page}on/").status_code == 403
+    client.force_login(ada)
+    assert "They are on." in client.post(f"{page}on/", follow=True).text
+    assert "They are off." in client.post(f"{page}off/", follow=True).text
+    events = Event.objects.filter(kind="organisation.compatibility_changed").order_by("pk")
+    assert [json.loads(event.data)["after"] for event in events] == [{"follows_0_6": True}, {"follows_0_6": False}]

@@ -20,14 +20,3 @@
   differences:
     - 'sheet apiVersion* > *-to-van-tracker > document > topics > ? > producer: gone'
     - 'sheet apiVersion* > *-to-van-tracker > document > topics > ? > consumer_groups: gone'
-
-- reason: The API guessed which column is the protocol, and so turned the sides around that earlier releases had read.
-  test: tests/api/authoring/test_landscape_corrections.py::test_the_api_reads_the_source_as_the_consumer_where_it_would_have_to_guess
-  wrong_until: 0.6.0
-  differences:
-    - 'sheet From,To,Channel * > integrations > *: gone'
-    - 'sheet From,To,Via * > integrations > *: gone'
-    - 'sheet ID,Source,Target,Via * > integrations > *'
-    - 'sheet Source,Target,Method,Status * > kiosk-to-prices > document > *: gone'
-    - 'sheet Source,Target,Via,Status * > document > *: gone'
-    - 'sheet * > roles > *: "" became *'

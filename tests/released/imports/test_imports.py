@@ -10,7 +10,7 @@ import pytest
 import yaml
 from django.db import transaction
 
-from registry.models import Integration, System, Team
+from registry.models import Compatibility, Integration, System, Team
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, landscape_imports, uploads
 from server.places import PROJECT
@@ -93,8 +93,11 @@ def restore(created, text, *, by):
 
 def test_files_and_sheets_give_what_each_release_made_of_them(send):
     answers_by_text = {}
+    registries = {}
     problems = []
     for release, recording in RECORDING.items():
+        follows_0_6 = release == "0.6.0"
+        Compatibility.objects.update_or_create(pk=1, defaults={"follows_0_6": follows_0_6})
         recorded, current = {}, {}
         for name, file in recording["files"].items():
             if file["text"] not in answers_by_text:
@@ -102,17 +105,13 @@ def test_files_and_sheets_give_what_each_release_made_of_them(send):
             recorded[name], current[name] = file["document"], answers_by_text[file["text"]]
         for sheet in recording["sheets"]:
             name = name_sheet(sheet["text"])
-            if name not in answers_by_text:
+            if (name, follows_0_6) not in registries:
                 with roll_back():
                     send("import/landscape?apply=true&filename=file", sheet["text"])
-                    answers_by_text[name] = read_registry()
-            recorded[name], current[name] = sheet["api"], answers_by_text[name]
+                    registries[name, follows_0_6] = read_registry()
+            recorded[name], current[name] = sheet["api"], registries[name, follows_0_6]
         differences = list_differences(simplify(recorded), simplify(current))
-        corrections = CORRECTIONS
-        if release != "0.6.0":
-            # Only 0.6.0 guessed, so its correction must not excuse a difference from the releases before it.
-            corrections = [correction for correction in CORRECTIONS if correction.wrong_until != "0.6.0"]
-        problems += [f"{release}: {line[:400]}" for line in list_problems(differences, corrections, release)]
+        problems += [f"{release}: {line[:400]}" for line in list_problems(differences, CORRECTIONS, release)]
     if problems:
         pytest.fail("\n".join(problems), pytrace=False)
 
@@ -128,11 +127,12 @@ def test_a_sheet_that_a_release_imported_creates_nothing_again(send, ann):
     for text, created in imports:
         with roll_back():
             restore(created, text, by=ann)
-            answer = send("import/landscape?filename=file", text)
+            answers = [send(f"import/landscape?filename=file&guess_sides={flag}", text) for flag in ("false", "true")]
             preview = landscape_imports.build_plan(text.encode(), "file", by=ann, answers={})
-        for row in (*answer["teams"], *answer["systems"], *answer["integrations"]):
-            if row["action"] != "exists":
-                twins.append(f"{name_sheet(text)}: the API creates {row['slug']}")
+        for answer in answers:
+            for row in (*answer["teams"], *answer["systems"], *answer["integrations"]):
+                if row["action"] != "exists":
+                    twins.append(f"{name_sheet(text)}: the API creates {row['slug']}")
         for row in (*preview.teams, *preview.systems, *preview.integrations):
             if row.action != "exists":
                 twins.append(f"{name_sheet(text)}: the console creates {row.slug}")

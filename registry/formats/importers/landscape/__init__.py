@@ -23,9 +23,12 @@ def read(
     custom_fields: Mapping[str, Sequence[Definition]] | None = None,
     answers: Mapping[str, str] | None = None,
     environments: Sequence[str] = (),
+    *,
+    guesses_sides: bool = False,
 ) -> Landscape:
     """Read a file or zip archive. `systems` and `teams` are the known names by slug. Raises InvalidRecord."""
     landscape = Landscape(Names(systems), Names(teams), custom_fields or {}, Assignments(answers), environments)
+    landscape.guesses_sides = guesses_sides or landscape.assignments.can_ask
     files = archives.unpack(content) if archives.is_zip(content) else {}
     folder = Folder(files if files and not tables.is_workbook(files) else {filename: content})
     catalogs = []

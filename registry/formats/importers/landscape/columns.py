@@ -81,13 +81,14 @@ def _ask_for_meanings(header: list[str], rows: Sequence[list[str]], place: Place
             meanings.append(SKIP)
             continue
         cells = [row[index] for row in rows if any(row[index : index + 1])]
-        lacks_protocol = landscape.assignments.can_ask and "source" in guesses and "protocol" not in guesses
+        lacks_protocol = landscape.guesses_sides and "source" in guesses and "protocol" not in guesses
         is_guessed = lacks_protocol and guesses[index] == NOTE and sum(map(mentions_protocol, cells)) > len(cells) / 2
         if is_guessed:
             guesses[index] = "protocol"
         scope = f"{place} {index}"
         meanings.append(landscape.assignments.ask(COLUMN, heading, options, cells, usual=guesses[index], scope=scope))
         if is_guessed and meanings[-1] == "protocol":
+            landscape.has_guessed_protocol = True
             landscape.note(place, f"The column “{to_line(heading, 60)}” is read as the protocol.")
     return meanings
 

@@ -99,6 +99,9 @@ class Landscape:
     """Those of an "integration" and of a "system"."""
     assignments: Assignments = field(default_factory=Assignments)
     environments: Sequence[str] = ()
+    guesses_sides: bool = False
+    """Whether a column may be taken for the protocol by its cells, and an unknown protocol leaves the sides open."""
+    has_guessed_protocol: bool = False
     other_spellings: dict[str, str] = field(default_factory=dict)
     """The slugs of numbers with and without the zeros that a workbook shows, each by the other."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)

@@ -200,8 +200,7 @@ def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
     if set(consumers) & set(providers):
         landscape.note(place, "This row has the same system on both sides, and is not imported.")
         return
-    # Where nobody can be asked, the source is the caller.
-    has_sides = "consumer" in row or bool(kind) or not landscape.assignments.can_ask
+    has_sides = "consumer" in row or bool(kind) or _is_source_the_caller(row, protocol, landscape)
     if not has_sides:
         landscape.note(place, NO_SIDES)
     title, is_flow = to_title(row["integration"] or row["name"]), is_flow and landscape.assignments.can_ask
@@ -230,13 +229,22 @@ def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
         row[f"{NOTE}:Direction"] = f"from {row['source']} to {row['target']}"
     remarks = tuple(dict.fromkeys(_list_remarks(row)))
     integration.remarks.setdefault(remarks, place)
-    if "source" in row and (landscape.assignments.can_ask or other_kind or (remarks and not kind)):
+    is_guessed = landscape.assignments.can_ask or landscape.has_guessed_protocol
+    if "source" in row and (is_guessed or other_kind or (remarks and not kind)):
         integration.has_other_reading = True
     topic = {"name": to_line(row["topic"]), "producer": providers[0]}
     if not has_sides:
         del topic["producer"]
     if row["topic"] and topic not in integration.document.setdefault("topics", []):
         integration.document["topics"].append(topic)
+
+
+def _is_source_the_caller(row: Row, protocol: str, landscape: Landscape) -> bool:
+    """Decide for a row without a known type."""
+    if landscape.assignments.can_ask:
+        return False
+    has_unknown_protocol = not protocol and bool(row["protocol"] or row["type"])
+    return not (landscape.guesses_sides and has_unknown_protocol)
 
 
 def _follow_protocol(row: Row, protocol: str, kind: str, place: Place, landscape: Landscape) -> tuple[str, str]:

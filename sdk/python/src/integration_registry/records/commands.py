@@ -177,6 +177,8 @@ def _read_files(args: Namespace) -> dict[str, Any]:
     request: dict[str, Any] = {"files": records, "house_rules": files.text_of(rules) if rules else None}
     if args.description:
         request["descriptions"] = [_read_description(argument) for argument in args.description]
+    if args.base_urls:
+        request["base_urls"] = args.base_urls
     # Registries up to 0.2.0 refuse these fields.
     return request | ({"configuration": configuration_texts, "prune": args.prune} if configuration_texts else {})
 
