@@ -1,4 +1,4 @@
-"""A Debian with systemd under QEMU's software emulation. It can't connect to anything, and listens on loopback only."""
+"""A Debian with systemd under QEMU. It can't connect to anything, and listens on loopback only."""
 
 import os
 import shlex
@@ -89,6 +89,16 @@ class Guest:
                 tunnel.terminate()
 
 
+def choose_processor():
+    """Return the options for KVM if QEMU starts with them, and otherwise those for emulation."""
+    kvm = ["-accel", "kvm", "-cpu", "host"]
+    command = [find_program("qemu-system-x86_64"), *kvm, "-nodefaults", "-display", "none", "-S", "-monitor", "stdio"]
+    if subprocess.run(command, input=b"quit\n", capture_output=True, timeout=60).returncode == 0:
+        return kvm
+    # The clock counts instructions, so that no timeout in the guest depends on the load of this machine.
+    return ["-accel", "tcg", "-cpu", "Nehalem", "-icount", "shift=0,sleep=on"]
+
+
 @contextmanager
 def start_guest(root):
     """Boot a copy of this file system."""
@@ -100,9 +110,7 @@ def start_guest(root):
     guest = Guest(key, {port: find_free_port() for port in (22, 80, 443)})
     forwards = ",".join(f"hostfwd=tcp:127.0.0.1:{outer}-:{inner}" for inner, outer in guest.ports.items())
     command = [
-        *(find_program("qemu-system-x86_64"), "-accel", "tcg", "-cpu", "Nehalem", "-m", "4096"),
-        # The clock counts instructions, so that no timeout in the guest depends on the load of this machine.
-        *("-icount", "shift=0,sleep=on"),
+        *(find_program("qemu-system-x86_64"), *choose_processor(), "-m", "4096"),
         *("-nodefaults", "-display", "none", "-serial", "stdio"),
         *("-kernel", str(root / "vmlinuz"), "-initrd", str(root / "initrd")),
         *("-append", "root=/dev/vda rootfstype=ext4 rw console=ttyS0 quiet mitigations=off norandmaps"),
