@@ -87,13 +87,14 @@ def restored_fixtures(request: pytest.FixtureRequest, db: None, design_document:
             break
         if step in request.fixturenames:
             farthest = step
-    within_s = states.RECENT_S if "just_now" in request.fixturenames else states.STALE_AFTER_S
+    batch_number = next(states.test_numbers) // states.TESTS_PER_BATCH
+    batch = (request.path, batch_number) if "just_now" in request.fixturenames else None
     extensions = [
         extension
         for fixture_defs in definitions.values()
         if (extension := states.EXTENSIONS.get(fixture_defs[-1].func))
     ]
-    return states.restore(farthest, design_document, extensions, within_s=within_s) if farthest else {}
+    return states.restore(farthest, design_document, extensions, batch=batch) if farthest else {}
 
 
 @pytest.fixture

@@ -4,11 +4,10 @@ its rows.
 
 import inspect
 import io
+import itertools
 import json
-import math
 import pickle
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
@@ -102,20 +101,15 @@ def list_parameters(function: Callable[..., Any]) -> list[str]:
     return list(inspect.signature(function).parameters)
 
 
-RECENT_S = 20
-"""The maximum age of a state with the fixture `just_now`, for tests that check relative times on pages. It also
-applies to the rows of extensions.
-"""
-STALE_AFTER_S = 600
-"""The maximum age of a state for all other tests."""
+TESTS_PER_BATCH = 8
+"""With the fixture `just_now`, only so many consecutive tests of one file share a state. Other states never expire."""
+test_numbers = itertools.count()
 
 
 @dataclass(frozen=True)
 class State:
     rows: database.Rows
     made: bytes
-    at: float
-    extended_at: float = math.inf
 
 
 _demo: dict[str, database.Rows] = {}
@@ -166,24 +160,22 @@ def restore_demo() -> None:
 
 
 def restore(
-    farthest: str, document: dict[str, Any], extensions: Sequence[Extension] = (), *, within_s: float = STALE_AFTER_S
+    farthest: str, document: dict[str, Any], extensions: Sequence[Extension] = (), *, batch: Hashable = None
 ) -> Fixtures:
-    """Return the same as `build` and `extend`, from stored rows that are at most `within_s` old. Does nothing if the
+    """Return the same as `build` and `extend`, from the rows stored for this batch of tests. Does nothing if the
     database already has data.
     """
     if database.has_rows("registry_person", "registry_event"):
         return {}
     forget_caches()
-    steps, now = (farthest, json.dumps(document, sort_keys=True)), time.monotonic()
-    state = _states.get((*steps, *extensions))
-    if state and now - state.at <= within_s and now - state.extended_at <= RECENT_S:
+    key = (batch, farthest, json.dumps(document, sort_keys=True), *extensions)
+    if state := _states.get(key):
         database.restore_rows(state.rows)
         restored: Fixtures = pickle.loads(state.made)
         return restored
     if extensions:
-        fixtures = extend(restore(farthest, document, within_s=within_s), extensions)
-        _states[*steps, *extensions] = State(database.copy_rows(), pickle.dumps(fixtures), _states[steps].at, now)
+        fixtures = extend(restore(farthest, document, batch=batch), extensions)
     else:
         fixtures = build(farthest, document)
-        _states[steps] = State(database.copy_rows(), pickle.dumps(fixtures), now)
+    _states[key] = State(database.copy_rows(), pickle.dumps(fixtures))
     return fixtures

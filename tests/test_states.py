@@ -64,5 +64,13 @@ def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, exte
     )
 
 
+def test_a_state_is_only_built_again_for_another_batch(db: None) -> None:
+    keys = []
+    for batch in ("first", "first", "second"):
+        keys.append(states.restore("catalog", landscape.build_document(), batch=batch)["ada"].pk)
+        database.empty()
+    assert keys[0] == keys[1] != keys[2]
+
+
 def describe(fixtures: states.Fixtures) -> dict[str, str]:
     return {name: value.wire_id if isinstance(value, DeadLetter) else str(value) for name, value in fixtures.items()}
