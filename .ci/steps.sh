@@ -87,6 +87,12 @@ install_from_conda_forge() {
     install_into "$prefix" "$*" "$*" micromamba create -q -y -p "$prefix" -c conda-forge "$@"
 }
 
+install_gate_programs() {
+    install_from_debian chromium-headless-shell pdftotext nginx tinyproxy prometheus victoria-metrics amtool curl jq
+    install_brokers
+    install_node_tools
+}
+
 install_node_tools() {
     install_from_debian npm
     install_into tests/tools/node_modules "$(cksum <tests/tools/package-lock.json)" "parsers and servers for Node.js" \

@@ -34,7 +34,7 @@ GUARANTEES = (
     "tests/sdk/test_java.py",
     "tests/sdk/test_node.py",
     "tests/faults/test_redrive_under_kills.py",
-    *(f"tests/formats/test_older_databases.py::*[format {number}]" for number in FORMATS),
+    *(f"tests/formats/test_older_databases.py::*valid_signatures*[format {number}]" for number in FORMATS),
 )
 """A browser, each broker, each SDK, a killed worker and each released database. Each needs a test in the gate."""
 
@@ -46,8 +46,9 @@ class LaneCollector:
         self.tests: TestsByLane = defaultdict(list)
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
+        lane_by_id = lanes.assign_lanes(session.items)
         for test in session.items:
-            lane = lanes.find_lane(test)
+            lane = lane_by_id[test.nodeid]
             if lane and not lanes.may_have_tests(session.config.rootpath, test.path, lane):
                 lane = None
             self.tests[lane].append(test.nodeid)

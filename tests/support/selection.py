@@ -40,7 +40,7 @@ def pytest_ignore_collect(collection_path, config):
 def pytest_collection_modifyitems(config, items):
     lane = get_selected_lane(config)
     if lane != ALL:
-        items[:] = [test for test in items if lanes.runs_in(test, lane)]
+        items[:] = lanes.select_tests(items, lane)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -60,6 +60,23 @@ def test_run_has_the_selected_tests_and_skips_none(project, argument, expected):
     assert "skipped" not in run.stdout
 
 
+@pytest.mark.parametrize(
+    ("folder", "mark", "counts"),
+    [
+        ("design", "", [4, 6, 0]),
+        ("design", "@pytest.mark.slow", [0, 1, 9]),
+        ("services/live", "@pytest.mark.slow", [10, 0, 0]),
+    ],
+)
+def test_what_a_sample_leaves_out_runs_in_the_next_lane(tmp_path, folder, mark, counts):
+    file = tmp_path / "tests" / "registry" / folder / "test_table.py"
+    file.parent.mkdir(parents=True)
+    file.write_text(f"import pytest\n{mark}\n@pytest.mark.parametrize('row', range(10))\ndef test_row(row): pass")
+    outputs = [run_pytest(tmp_path, f"--lane={lane}").stdout for lane in ("quick", "gate", "remainder")]
+    assert [output.count("PASSED") for output in outputs] == counts
+    assert len(set(re.findall(r"PASSED \S+", "".join(outputs)))) == 10
+
+
 def test_quick_test_that_needs_a_program_fails(project):
     (project / "test_sample.py").write_text(MARKED_TESTS.replace("@pytest.mark.programs", ""))
     run = run_pytest(project, "test_sample.py")
