@@ -31,19 +31,26 @@ class InstanceReports(APIView):
         Send a report after each change and every `report_every_seconds`. After three missing reports the instance is
         silent. The header `X-Settings-Features` lists what the client obeys: `rollouts`, `operations`, `retry-budget`,
         `consecutive-failures`, `slow-calls`, `concurrent-calls`, `shared-limits`, `grants` and `calendar-day`.
+        With `whole-calls`, the answer says whether the registry takes `whole_calls` and `unserved`.
         """
         report = bodies.parse_body(request, report_shapes.InstanceReport)
         by = request.user
         assert isinstance(by, ServiceCaller)
         assert by.token.system is not None
         assert by.token.environment is not None
+        features = parse_features(request.headers.get("X-Settings-Features", ""))
+        integrations, unserved = report_bodies.convert_integrations(report), report_bodies.convert_unserved(report)
         allotments = instances.report(
             system=by.token.system,
             environment=by.token.environment,
             instance=report.instance,
             sdk=report.sdk,
-            features=parse_features(request.headers.get("X-Settings-Features", "")),
+            features=features,
             started_at=report.started_at,
-            integrations=report_bodies.convert_integrations(report),
+            integrations=integrations,
+            unserved=unserved,
         )
-        return Response(report_bodies.build_answer(allotments, REPORT_EVERY_SECONDS))
+        answer = report_bodies.build_answer(allotments, REPORT_EVERY_SECONDS, features)
+        if warnings := report_bodies.list_warnings(report, integrations, unserved):
+            answer["warnings"] = warnings
+        return Response(answer)

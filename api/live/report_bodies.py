@@ -4,15 +4,64 @@ from dataclasses import asdict
 from typing import Any
 
 from api.live import report_shapes
+from registry.delivery.features import WHOLE_CALLS
 from registry.delivery.report_store import Allotments
-from registry.delivery.reports import LATENCY_BUCKETS_MS, Breaker, Counters, IntegrationReport, Refusal, ShareRequest
+from registry.delivery.reports import (
+    LATENCY_BUCKETS_MS,
+    MAX_CONTRACT_NAME_LENGTH,
+    Breaker,
+    Counters,
+    IntegrationReport,
+    Refusal,
+    ShareRequest,
+    WholeCalls,
+)
+from registry.delivery.unserved_store import MAX_NAMES
+from registry.design.record.characters import is_plain
 
 
 def convert_integrations(report: report_shapes.InstanceReport) -> dict[str, IntegrationReport]:
     return {slug: _convert_integration(reported) for slug, reported in report.integrations.items()}
 
 
-def build_answer(allotments: Allotments, interval_s: int) -> dict[str, Any]:
+def convert_unserved(report: report_shapes.InstanceReport) -> dict[tuple[str, str], Counters]:
+    """A name that can't be kept is left out, because a typing error must not cost the rest of the report."""
+    unserved: dict[tuple[str, str], Counters] = {}
+    for integration, by_contract in report.unserved.items():
+        for contract, counters in by_contract.items():
+            if len(unserved) < MAX_NAMES and is_clean_name(integration) and is_clean_name(contract or integration):
+                unserved[integration, contract] = _convert_counters(counters)
+    return unserved
+
+
+def is_clean_name(name: str) -> bool:
+    return len(name) <= MAX_CONTRACT_NAME_LENGTH and is_clean_line(name)
+
+
+def is_clean_line(text: str) -> bool:
+    """Whether a web process would certainly store this text as it is."""
+    return bool(text) and text.isprintable() and text == text.strip() and is_plain(text)
+
+
+def list_warnings(
+    report: report_shapes.InstanceReport,
+    integrations: dict[str, IntegrationReport],
+    unserved: dict[tuple[str, str], Counters],
+) -> list[str]:
+    impossible = [names for names, counters in unserved.items() if counters.has_impossible_durations]
+    for slug, reported in integrations.items():
+        impossible += [
+            (slug, name) for name, counters in reported.counters.items() if counters.has_impossible_durations
+        ]
+    reason = "its buckets add up to more than its calls. Count each call in one bucket only."
+    warnings = [f"The durations of {'/'.join(names)} were left out, because {reason}" for names in impossible]
+    if len(unserved) < sum(map(len, report.unserved.values())):
+        limits = f"{MAX_NAMES} names, each a plain line of at most {MAX_CONTRACT_NAME_LENGTH} characters"
+        warnings.append(f"Some unserved calls were left out. A report may have {limits}.")
+    return warnings
+
+
+def build_answer(allotments: Allotments, interval_s: int, features: frozenset[str]) -> dict[str, Any]:
     """Return a `ReportTaken`. An instance with shares reports more often, so that they follow its demand."""
     answer = {
         "report_every_seconds": interval_s,
@@ -20,6 +69,8 @@ def build_answer(allotments: Allotments, interval_s: int) -> dict[str, Any]:
         "accepts_attempts": True,
         "accepts_caller_timeouts": True,
     }
+    if WHOLE_CALLS in features:
+        answer["accepts_whole_calls"] = True
     shares: dict[str, dict[str, Any]] = {}
     for slug, by_contract in allotments.items():
         for contract, allotment in by_contract.items():
@@ -42,4 +93,5 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
 
 def _convert_counters(report: report_shapes.CounterReport) -> Counters:
     latency = (*report.latency.buckets, report.latency.sum_ms) if report.latency else ()
-    return Counters(**vars(report) | {"latency": latency})
+    whole_calls = WholeCalls(**vars(report.whole_calls)) if report.whole_calls else None
+    return Counters(**vars(report) | {"latency": latency, "whole_calls": whole_calls})

@@ -43,6 +43,27 @@ class LatencyReport(Shape):
     """The sum of all durations in milliseconds."""
 
 
+class WholeCallsReport(Shape):
+    """Calls since the instance started, over the span that `total_ms` limits: with retries, to the body's last byte."""
+
+    successes: list[Total] = Field(min_length=len(LATENCY_BUCKETS_MS) + 1, max_length=len(LATENCY_BUCKETS_MS) + 1)
+    """The successful calls, in the buckets of `latency`. A body that its caller closes or never reads is a success."""
+    failures: list[Total] = Field(min_length=len(LATENCY_BUCKETS_MS) + 1, max_length=len(LATENCY_BUCKETS_MS) + 1)
+    """The failed calls, in the same buckets. A body that a timeout cuts is a failure."""
+    slowest_success_ms: Total
+    """The duration of the slowest successful call, rounded up."""
+    longest_open_ms: Total = 0
+    """At this moment: the age of the oldest call whose body is still being read."""
+    rescued: Total = 0
+    """Successful calls that needed a retry."""
+    cancelled: Total = 0
+    """Calls that their caller cancelled. They are not among `calls`."""
+    own_timeouts: Total = 0
+    """Calls that the service's own timeout ended, and not a signed one."""
+    own_timeout_ms: Total | None = None
+    """The service's own timeout that ended a call lately, or else that of its latest call."""
+
+
 class CounterReport(Shape):
     """Totals since the instance started."""
 
@@ -64,6 +85,8 @@ class CounterReport(Shape):
     """Attempts that timed out."""
     latency: LatencyReport | None = None
     """The duration of calls, without rejected ones. Registries that don't return `latency_buckets_ms` refuse it."""
+    whole_calls: WholeCallsReport | None = None
+    """What proposed timeouts rest on. Registries that don't return `accepts_whole_calls` refuse it."""
 
 
 class ShareReport(Shape):
@@ -115,6 +138,10 @@ class InstanceReport(Shape):
     """When the process started. Its totals count from then."""
     integrations: dict[str, IntegrationReport] = Field(max_length=200)
     """The status by integration."""
+    unserved: dict[str, dict[str, CounterReport]] = Field(default={}, max_length=200)
+    """Totals of the calls that had no settings, by the names of integration and contract that the service used. The
+    contract's name may be empty. Registries that don't return `accepts_whole_calls` refuse it.
+    """
 
 
 class ReportTaken(Shape):
@@ -128,5 +155,9 @@ class ReportTaken(Shape):
     """Whether reports may contain `attempts` and `failed_attempts`."""
     accepts_caller_timeouts: bool
     """Whether reports may contain `caller_timeout_ms`."""
+    accepts_whole_calls: bool | None = None
+    """Whether reports may contain `whole_calls` and `unserved`. Only for a client with the feature `whole-calls`."""
+    warnings: list[str] | None = None
+    """What was left out of the report, and why. Absent if nothing was."""
     shares: dict[str, dict[str, Share]] | None = None
     """The shares by integration and contract. Absent if the report asked for none."""

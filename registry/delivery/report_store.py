@@ -8,8 +8,9 @@ from typing import Any, NamedTuple
 
 from pydantic_core import from_json, to_json
 
-from . import share_store, totals
-from .features import GRANTS, ROLLOUTS
+from . import share_store, totals, unserved_store
+from .features import GRANTS, ROLLOUTS, WHOLE_CALLS
+from .increases import Addition, advance_totals
 from .reports import (
     COUNTERS,
     SILENT_RETENTION,
@@ -18,9 +19,7 @@ from .reports import (
     IntegrationReport,
     Report,
     ShareRequest,
-    compute_growth,
     is_late,
-    merge_totals,
     shorten_reason,
 )
 from .share_store import LimitKey
@@ -143,7 +142,9 @@ class Batch:
     now: datetime
     interval_s: int
     rows: list[dict[str, Any]] = field(default_factory=list)
-    increases: dict[totals.ContractKey, totals.Increase] = field(default_factory=lambda: defaultdict(totals.Increase))
+    additions: dict[totals.ContractKey, list[Addition]] = field(default_factory=lambda: defaultdict(list))
+    senders: dict[totals.ContractKey, list[tuple[int, str]]] = field(default_factory=lambda: defaultdict(list))
+    """For each of the additions, the ID of its system and the slug of the integration."""
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
 
@@ -160,10 +161,11 @@ class Batch:
         gap_s = (self.now - (previous.reported_at or report.started_at)).total_seconds()
         for contract, reported_counters in reported.counters.items():
             before = counters.get(contract, {})
-            counters[contract] = merge_totals(reported_counters, before)
-            growth = compute_growth(before, counters[contract], is_fresh=is_fresh)
-            if is_counted and any(growth):
-                self.increases[place.integration_id, place.environment_id, contract].add(growth, gap_s, self.interval_s)
+            counters[contract], addition = advance_totals(reported_counters, before, self.now, gap_s, is_fresh=is_fresh)
+            growth = addition.growth
+            if is_counted and not addition.is_empty:
+                self.additions[place.integration_id, place.environment_id, contract].append(addition)
+                self.senders[place.integration_id, place.environment_id, contract].append((place.system_id, slug))
                 if gap_s <= 2 * self.interval_s:
                     calls, failures, _, rejected, *_ = growth
                     last_calls[contract] = (calls + rejected, min(failures, calls) + rejected)
@@ -216,9 +218,24 @@ def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interva
     for rollout_id, counts in sorted(batch.rollouts.items()):
         increments = {name: counts[name] for name in ("new_calls", "new_errors", "old_calls", "old_errors")}
         cursor.execute(_COUNT_IN_ROLLOUT, {"id": rollout_id, **increments})
-    totals.add(cursor, batch.increases, now)
+    reporters = [
+        unserved_store.Reporter(report, instance_id, *places[report.system, report.environment, ""][:2])
+        for report, instance_id in zip(reports, instance_ids, strict=True)
+        if report.unserved
+    ]
+    _add_calls(cursor, batch, reporters)
     allotments = share_store.divide_limits(cursor, batch.claims, now, interval_s)
     return [_select_allotments(report, places, allotments) for report in reports]
+
+
+def _add_calls(cursor: Any, batch: Batch, reporters: list[unserved_store.Reporter]) -> None:
+    """A contract that no released design has is a name without settings too."""
+    unserved = unserved_store.advance(cursor, reporters, batch.now)
+    for key in totals.add(cursor, batch.additions, batch.now, batch.interval_s):
+        _, environment_id, contract = key
+        for (system_id, slug), addition in zip(batch.senders[key], batch.additions[key], strict=True):
+            unserved[unserved_store.NameKey(system_id, environment_id, slug, contract)].append(addition)
+    unserved_store.add(cursor, unserved, batch.now, batch.interval_s)
 
 
 def _find_places(cursor: Any, reports: Sequence[Report]) -> Places:
@@ -241,7 +258,7 @@ def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now:
             "environment": key[1],
             "name": report.instance,
             "sdk": report.sdk,
-            "features": sorted(report.features - {ROLLOUTS, GRANTS}),
+            "features": sorted(report.features - {ROLLOUTS, GRANTS, WHOLE_CALLS}),
             "follows_rollouts": ROLLOUTS in report.features,
             "started_at": report.started_at.astimezone(UTC),
         }

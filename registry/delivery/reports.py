@@ -1,6 +1,6 @@
 """What instances report, and how much their totals have grown since their last report. Pure functions."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from itertools import zip_longest
@@ -40,6 +40,20 @@ class Breaker:
     caller_timeout_ms: int | None = None
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WholeCalls:
+    """Calls over the span that the total timeout limits. `WholeCallsReport` in the API describes the fields."""
+
+    successes: Sequence[int]
+    failures: Sequence[int]
+    slowest_success_ms: int = 0
+    longest_open_ms: int = 0
+    rescued: int = 0
+    cancelled: int = 0
+    own_timeouts: int = 0
+    own_timeout_ms: int | None = None
+
+
 @dataclass(frozen=True, slots=True)
 class Counters:
     """Totals since the start of the instance."""
@@ -56,6 +70,15 @@ class Counters:
     attempts: int = 0
     failed_attempts: int = 0
     """Both are 0 if the SDK doesn't report them."""
+    whole_calls: WholeCalls | None = None
+
+    @property
+    def has_impossible_durations(self) -> bool:
+        """Whether more calls were timed than made. An SDK may read its counters a moment apart."""
+        timed = sum(self.latency[:-1])
+        if self.whole_calls:
+            timed = max(timed, sum(self.whole_calls.successes) + sum(self.whole_calls.failures))
+        return timed > self.calls + self.calls // 50 + 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,6 +122,8 @@ class Report:
     features: frozenset[str]
     started_at: datetime
     integrations: Mapping[str, IntegrationReport]
+    unserved: Mapping[tuple[str, str], Counters] = field(default_factory=dict)
+    """The calls without settings, by the names of integration and contract that the service used."""
 
     @property
     def process(self) -> str:
@@ -128,7 +153,10 @@ def merge_totals(counters: Counters, stored: Mapping[str, Any]) -> dict[str, Any
     totals: dict[str, Any] = {key: max(getattr(counters, key), _read_total(stored, key)) for key in TOTALS}
     if not counters.attempts:
         totals |= {key: max(totals[key], totals[fallback]) for key, fallback in ATTEMPT_COUNTERS.items()}
-    latency = list(map(max, zip_longest(counters.latency, stored.get("latency", ()), fillvalue=0)))
+    reported_latency = counters.latency
+    if counters.has_impossible_durations:
+        totals["has_impossible_durations"], reported_latency = True, ()
+    latency = list(map(max, zip_longest(reported_latency, stored.get("latency", ()), fillvalue=0)))
     return totals | {"latency": latency} if latency else totals
 
 

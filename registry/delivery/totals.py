@@ -1,111 +1,105 @@
 """Adds the calls in reports to those of the current minute and day, for pages, and to the totals, for metrics."""
 
 import json
-import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from itertools import zip_longest
 from typing import Any
 
-from .reports import TOTALS, Growth
+from .increases import Addition, build_row
+from .reports import COUNTERS, TOTALS
 
 ContractKey = tuple[int, int, str]
 """The IDs of the integration and the environment, and the name of the contract."""
 
-_ADD_LATENCY = """latency = ARRAY(
-    SELECT coalesce(was, 0) + coalesce(more, 0)
-    FROM unnest(stored.latency, EXCLUDED.latency) WITH ORDINALITY AS each (was, more, place) ORDER BY place
-)"""
+COLUMNS = """environment_id bigint, contract text, calls bigint, failures bigint, retries bigint, rejected bigint,
+    timeouts bigint, attempts bigint, failed_attempts bigint, latency bigint[], older_latency bigint[],
+    whole_calls bigint, rescued bigint, cancelled bigint, success_latency bigint[], failure_latency bigint[],
+    slowest_success_ms bigint, longest_open_ms bigint, own_timeout_ms bigint, recent bigint, minutes integer"""
 _MINUTE_ATTEMPTS = """EXCLUDED.last_minute_attempts
     + CASE WHEN EXCLUDED.last_minute > stored.last_minute THEN 0 ELSE stored.last_minute_attempts END"""
-_ADD_TO_MINUTE = """
-    INSERT INTO registry_trafficminute AS stored
-        (integration_id, environment_id, contract, minute, calls, failures, retries, rejected, timeouts)
-    SELECT integration, environment, contract, %(minute)s, c, f, r, x, t
-    FROM jsonb_to_recordset(%(rows)s::jsonb)
-        AS grown (integration bigint, environment bigint, contract text,
-            c bigint, f bigint, r bigint, x bigint, t bigint)
-    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET
-        calls = stored.calls + EXCLUDED.calls, failures = stored.failures + EXCLUDED.failures,
-        retries = stored.retries + EXCLUDED.retries, rejected = stored.rejected + EXCLUDED.rejected,
-        timeouts = stored.timeouts + EXCLUDED.timeouts
-"""
-# Only contracts of a released design have a total, so that a service with invented names can't create any number of
-# time series.
-_ADD_TO_TOTAL_AND_DAY = f"""
-    WITH grown AS (
-        SELECT * FROM jsonb_to_recordset(%(rows)s::jsonb)
-            AS grown (integration bigint, environment bigint, contract text,
-                c bigint, f bigint, r bigint, x bigint, t bigint, a bigint, e bigint, l bigint[],
-                recent bigint, minutes integer)
-        WHERE EXISTS (
-            SELECT FROM registry_indexedcontract designed
-            JOIN registry_release release ON release.revision_id = designed.revision_id
-            WHERE release.integration_id = integration AND release.environment_id = environment
-            AND designed.name = contract
-        )
-        ORDER BY integration, environment, contract COLLATE "C"
-    ), days AS (
-        INSERT INTO registry_trafficday AS stored
-            (integration_id, environment_id, contract, day, calls, failures, retries, timeouts, latency,
+
+
+def _add_counts(*columns: str) -> str:
+    return ", ".join(f"{column} = stored.{column} + EXCLUDED.{column}" for column in columns)
+
+
+def _add_buckets(column: str) -> str:
+    return f"""{column} = ARRAY(
+        SELECT coalesce(was, 0) + coalesce(more, 0)
+        FROM unnest(stored.{column}, EXCLUDED.{column}) WITH ORDINALITY AS each (was, more, place) ORDER BY place
+    )"""  # noqa: S608
+
+
+def build_day_statement(table: str, owner_columns: str) -> str:
+    """Return the statement that adds the rows of `grown` to a table of days."""
+    counts = ("calls", "failures", "retries", "timeouts", "whole_calls", "rescued", "cancelled")
+    copied = f"""{owner_columns}, environment_id, contract, {", ".join(counts)},
+        success_latency, failure_latency, slowest_success_ms, longest_open_ms, own_timeout_ms"""
+    return f"""
+        INSERT INTO {table} AS stored ({copied}, day, latency,
             first_minute, last_minute, active_minutes, last_minute_attempts, busiest_minute_attempts)
-        SELECT integration, environment, contract, %(day)s, c, f, r, t, l,
+        SELECT {copied}, %(day)s, older_latency,
             %(minute)s - (minutes - 1) * interval '1 minute', %(minute)s, minutes, recent, recent
         FROM grown
-        ON CONFLICT (integration_id, environment_id, contract, day) DO UPDATE SET
-            calls = stored.calls + EXCLUDED.calls, failures = stored.failures + EXCLUDED.failures,
-            retries = stored.retries + EXCLUDED.retries, timeouts = stored.timeouts + EXCLUDED.timeouts,
-            {_ADD_LATENCY},
+        ON CONFLICT ({owner_columns}, environment_id, contract, day) DO UPDATE SET {_add_counts(*counts)},
+            {_add_buckets("latency")}, {_add_buckets("success_latency")}, {_add_buckets("failure_latency")},
+            slowest_success_ms = greatest(stored.slowest_success_ms, EXCLUDED.slowest_success_ms),
+            longest_open_ms = greatest(stored.longest_open_ms, EXCLUDED.longest_open_ms),
+            own_timeout_ms = EXCLUDED.own_timeout_ms,
             last_minute = greatest(stored.last_minute, EXCLUDED.last_minute),
             active_minutes = stored.active_minutes + least(EXCLUDED.active_minutes,
                 greatest(0, extract(epoch FROM EXCLUDED.last_minute - stored.last_minute) / 60)),
             last_minute_attempts = {_MINUTE_ATTEMPTS},
             busiest_minute_attempts = greatest(stored.busiest_minute_attempts, {_MINUTE_ATTEMPTS})
-    )
-    INSERT INTO registry_traffictotal AS stored
-        (integration_id, environment_id, contract, calls, failures, retries, rejected, timeouts,
-        attempts, failed_attempts, latency)
-    SELECT integration, environment, contract, c, f, r, x, t, a, e, l FROM grown
+    """  # noqa: S608
+
+
+_ROWS = f"jsonb_to_recordset(%(rows)s::jsonb) AS grown (integration_id bigint, {COLUMNS})"
+_MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(COUNTERS)}"
+_ADD_TO_MINUTE = f"""
+    INSERT INTO registry_trafficminute AS stored ({_MINUTE_COLUMNS}, minute)
+    SELECT {_MINUTE_COLUMNS}, %(minute)s FROM {_ROWS} WHERE greatest({", ".join(TOTALS)}) > 0
+    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET {_add_counts(*COUNTERS)}
+"""  # noqa: S608
+_TOTAL_COLUMNS = f"integration_id, environment_id, contract, {', '.join(TOTALS)}, latency"
+# Only contracts of a released design have a total, so that a service with invented names can't create any number of
+# time series.
+_ADD_TO_TOTAL_AND_DAY = f"""
+    WITH grown AS (
+        SELECT * FROM {_ROWS}
+        WHERE EXISTS (
+            SELECT FROM registry_indexedcontract designed
+            JOIN registry_release release ON release.revision_id = designed.revision_id
+            WHERE release.integration_id = grown.integration_id AND release.environment_id = grown.environment_id
+            AND designed.name = contract
+        )
+        ORDER BY integration_id, environment_id, contract COLLATE "C"
+    ), days AS ({build_day_statement("registry_trafficday", "integration_id")})
+    INSERT INTO registry_traffictotal AS stored ({_TOTAL_COLUMNS}) SELECT {_TOTAL_COLUMNS} FROM grown
     ON CONFLICT (integration_id, environment_id, contract) DO UPDATE SET
-        calls = stored.calls + EXCLUDED.calls, failures = stored.failures + EXCLUDED.failures,
-        retries = stored.retries + EXCLUDED.retries, rejected = stored.rejected + EXCLUDED.rejected,
-        timeouts = stored.timeouts + EXCLUDED.timeouts, attempts = stored.attempts + EXCLUDED.attempts,
-        failed_attempts = stored.failed_attempts + EXCLUDED.failed_attempts,
-        {_ADD_LATENCY}
+        {_add_counts(*TOTALS)}, {_add_buckets("latency")}
+    RETURNING integration_id, environment_id, contract
 """  # noqa: S608
 
 
-@dataclass(slots=True)
-class Increase:
-    """What a number of reports add to one contract."""
-
-    growths: list[Growth] = field(default_factory=list)
-    recent_attempts: float = 0
-    minutes: int = 1
-
-    def add(self, growth: Growth, elapsed_s: float, interval_s: int) -> None:
-        """A report that was held up has the calls of several minutes, which must not look like a burst."""
-        self.growths.append(growth)
-        calls, _, retries, *_ = growth
-        share = min(interval_s, 60) / elapsed_s if elapsed_s > 60 else 1
-        self.recent_attempts += share * (calls + retries)
-        self.minutes = max(self.minutes, int(elapsed_s // 60))
+def add(
+    cursor: Any, additions: Mapping[ContractKey, list[Addition]], now: datetime, interval_s: int
+) -> set[ContractKey]:
+    """Return the contracts that no released design has."""
+    if not additions:
+        return set()
+    parameters = build_parameters(additions, ("integration_id", "environment_id", "contract"), now, interval_s)
+    cursor.execute(_ADD_TO_MINUTE, parameters)
+    cursor.execute(_ADD_TO_TOTAL_AND_DAY, parameters)
+    return additions.keys() - cursor.fetchall()
 
 
-def add(cursor: Any, increases: Mapping[ContractKey, Increase], now: datetime) -> None:
+def build_parameters(
+    additions: Mapping[Any, list[Addition]], key_columns: tuple[str, ...], now: datetime, interval_s: int
+) -> dict[str, Any]:
     """Rows are always updated in the same order, to avoid deadlocks between writers."""
-    if not increases:
-        return
     minute = now.astimezone(UTC).replace(second=0, microsecond=0)
-    rows = json.dumps([_build_row(key, increases[key]) for key in sorted(increases)])
-    cursor.execute(_ADD_TO_MINUTE, {"minute": minute, "rows": rows})
-    cursor.execute(_ADD_TO_TOTAL_AND_DAY, {"minute": minute, "day": minute.date(), "rows": rows})
-
-
-def _build_row(key: ContractKey, increase: Increase) -> dict[str, Any]:
-    sums = list(map(sum, zip_longest(*increase.growths, fillvalue=0)))
-    place = dict(zip(("integration", "environment", "contract"), key, strict=True))
-    counts = dict(zip("cfrxtae", sums, strict=False))
-    pace = {"recent": math.ceil(increase.recent_attempts), "minutes": increase.minutes}
-    return {**place, **counts, **pace, "l": sums[len(TOTALS) :]}
+    rows = [
+        dict(zip(key_columns, key, strict=True)) | build_row(additions[key], interval_s) for key in sorted(additions)
+    ]
+    return {"minute": minute, "day": minute.date(), "rows": json.dumps(rows)}

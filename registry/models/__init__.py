@@ -51,7 +51,16 @@ from .monitoring.observations import Measurement, Observation
 from .monitoring.scenarios import ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
-from .monitoring.traffic import ProcessTotal, TrafficDay, TrafficMinute, TrafficSnapshot, TrafficTotal
+from .monitoring.traffic import (
+    ProcessTotal,
+    ReviewedCalls,
+    TrafficDay,
+    TrafficMinute,
+    TrafficSnapshot,
+    TrafficTotal,
+    UnservedDay,
+    UnservedTotal,
+)
 from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage

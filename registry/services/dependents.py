@@ -33,6 +33,7 @@ _OF_SYSTEM = (
     Dependent(models.ScenarioResult, "system", "test results of", "revision__integration__slug", KEEP),
     Dependent(models.Token, "system", "service tokens", "name"),
     Dependent(models.NameRule, "system", "rules for names in telemetry", "name"),
+    Dependent(models.UnservedDay, "system", "calls without settings in", OF_ENVIRONMENT),
     Dependent(models.SharedLimit, "system", "shared limits of", OF_INTEGRATION),
 )
 _OF_ENVIRONMENT = (
@@ -55,6 +56,7 @@ _OF_ENVIRONMENT = (
     Dependent(models.Token, "environment", "service tokens", "name"),
     Dependent(models.SharedLimit, "environment", "shared limits of", OF_INTEGRATION),
     Dependent(models.TrafficMinute, "environment", "recent traffic of", OF_INTEGRATION),
+    Dependent(models.UnservedDay, "environment", "calls without settings of", "system__slug"),
     Dependent(models.TrafficDay, "environment", "daily traffic of", OF_INTEGRATION),
     Dependent(models.TrafficTotal, "environment", "traffic totals of", OF_INTEGRATION),
     Dependent(models.HealthPoint, "environment", "health history of", OF_INTEGRATION),

@@ -5,10 +5,10 @@ from pydantic_core import to_json
 from uvicorn._types import HTTPScope
 
 from api.live import access, report_bodies, report_shapes
+from api.live.report_bodies import is_clean_line
 from registry.delivery.features import parse_features
-from registry.delivery.reports import MAX_CONTRACT_NAME_LENGTH, MAX_CONTRACTS, IntegrationReport, Report, shorten_reason
+from registry.delivery.reports import MAX_CONTRACTS, IntegrationReport, Report, shorten_reason
 from registry.delivery.snapshot import Scope
-from registry.design.record.characters import is_plain
 from registry.design.record.findings import InvalidRecord
 from registry.design.untrusted import parse_untrusted
 from server.front.shared_state import FrontState
@@ -45,7 +45,11 @@ async def accept(state: FrontState, headers: dict[bytes, bytes], body: bytes) ->
         return None
     grant.was_used = True
     allotments = await state.writer.store(report)
-    return None if allotments is None else to_json(report_bodies.build_answer(allotments, state.writer.interval_s))
+    return (
+        None
+        if allotments is None
+        else to_json(report_bodies.build_answer(allotments, state.writer.interval_s, report.features))
+    )
 
 
 def _parse_report(scope: Scope, body: bytes, features: str) -> Report | None:
@@ -56,7 +60,10 @@ def _parse_report(scope: Scope, body: bytes, features: str) -> Report | None:
     integrations = report_bodies.convert_integrations(shape)
     if not integrations.keys() <= scope.releases.keys() or not all(map(_is_ordinary, integrations.values())):
         return None
-    if not _is_clean_line(shape.instance) or not _is_clean_line(shape.sdk):
+    if not is_clean_line(shape.instance) or not is_clean_line(shape.sdk):
+        return None
+    unserved = report_bodies.convert_unserved(shape)
+    if report_bodies.list_warnings(shape, integrations, unserved):
         return None
     return Report(
         scope.system,
@@ -66,16 +73,12 @@ def _parse_report(scope: Scope, body: bytes, features: str) -> Report | None:
         parse_features(features),
         shape.started_at,
         integrations,
+        unserved,
     )
 
 
 def _is_ordinary(reported: IntegrationReport) -> bool:
     names = reported.contract_names
-    if len(names) > MAX_CONTRACTS or (reported.refused and not _is_clean_line(shorten_reason(reported.refused.reason))):
+    if len(names) > MAX_CONTRACTS or (reported.refused and not is_clean_line(shorten_reason(reported.refused.reason))):
         return False
-    return all(len(name) <= MAX_CONTRACT_NAME_LENGTH and _is_clean_line(name) for name in names)
-
-
-def _is_clean_line(text: str) -> bool:
-    """Whether a web process would certainly store this text as it is."""
-    return bool(text) and text.isprintable() and text == text.strip() and is_plain(text)
+    return all(map(report_bodies.is_clean_name, names))

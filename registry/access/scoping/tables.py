@@ -86,6 +86,10 @@ CONDITIONS = {
     "registry_provideranswer": "false",
     "registry_reorganisation": "false",
     "registry_measurement": _OWN_TRAFFIC,
+    "registry_unservedday": "system_id IN (SELECT id FROM scope_system WHERE team_id IN (TABLE scope_membership))",
+    "registry_unservedtotal": "false",
+    "registry_reviewedcalls": f"""review_id IN (SELECT id FROM public.registry_review WHERE {_OF_INTEGRATION})
+        AND (system_slug = '' OR system_slug IN ({_OWN_SYSTEMS}))""",
     "registry_observation": _OWN_TRAFFIC,
     **dict.fromkeys(
         (

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from registry.telemetry.reported import Minute
 
-from .traffic import ProcessTotal, TrafficMinute
+from .traffic import ProcessTotal, TrafficMinute, UnservedTotal
 
 MinutesByContract = dict[str, list[Minute]]
 """The newest minute comes first."""
@@ -32,4 +32,5 @@ def load(integration_id: int, environment_id: int, *, after: datetime | None = N
 
 def prune(before: datetime, *, silent_since: datetime) -> None:
     TrafficMinute.objects.filter(minute__lt=before).delete()
+    UnservedTotal.objects.filter(reported_at__lt=silent_since).delete()
     ProcessTotal.objects.filter(reported_at__lt=silent_since).delete()

@@ -4,7 +4,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 
 from ..authoring.integrations import Integration
-from ..catalog import Environment
+from ..catalog import Environment, System
 
 
 class ProcessTotal(models.Model):
@@ -49,10 +49,9 @@ class TrafficMinute(models.Model):
         indexes = (models.Index(fields=("minute",), name="traffic_by_minute"),)
 
 
-class TrafficDay(models.Model):
+class DayOfCalls(models.Model):
     """The calls of one contract on one day in UTC, summed over all instances. Deleted after a week."""
 
-    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
     contract = models.CharField(max_length=300)
     day = models.DateField()
@@ -61,7 +60,16 @@ class TrafficDay(models.Model):
     retries = models.PositiveBigIntegerField(default=0)
     timeouts = models.PositiveBigIntegerField(default=0)
     latency = ArrayField(models.BigIntegerField(), default=list)
-    """As in `TrafficTotal`."""
+    """As in `TrafficTotal`, but only from clients that don't report whole calls."""
+    whole_calls = models.PositiveBigIntegerField(default=0, db_default=0)
+    """The calls of the other clients. The next fields are about those, as in `registry.delivery.reports.WholeCalls`."""
+    success_latency = ArrayField(models.BigIntegerField(), default=list, db_default=[])
+    failure_latency = ArrayField(models.BigIntegerField(), default=list, db_default=[])
+    slowest_success_ms = models.PositiveBigIntegerField(default=0, db_default=0)
+    longest_open_ms = models.PositiveBigIntegerField(default=0, db_default=0)
+    rescued = models.PositiveBigIntegerField(default=0, db_default=0)
+    cancelled = models.PositiveBigIntegerField(default=0, db_default=0)
+    own_timeout_ms = models.PositiveBigIntegerField(null=True)
     first_minute = models.DateTimeField()
     last_minute = models.DateTimeField()
     active_minutes = models.PositiveIntegerField(default=1)
@@ -70,11 +78,57 @@ class TrafficDay(models.Model):
     busiest_minute_attempts = models.PositiveBigIntegerField(default=0)
 
     class Meta:
+        abstract = True
+
+
+class TrafficDay(DayOfCalls):
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
+
+    class Meta:
         constraints = (
             models.UniqueConstraint(
                 fields=("integration", "environment", "contract", "day"), name="traffic_once_per_day"
             ),
         )
+
+
+class UnservedDay(DayOfCalls):
+    """Calls for which a service had no settings: those of a draft, or with a mistyped name. Only pages read them."""
+
+    system = models.ForeignKey(System, on_delete=models.CASCADE, related_name="+", db_index=False)
+    integration_name = models.CharField(max_length=100, db_index=True)
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("system", "integration_name", "environment", "contract", "day"), name="unserved_once_per_day"
+            ),
+        )
+
+
+class UnservedTotal(models.Model):
+    """The totals that one process last reported about its calls without settings, as in `ProcessTotal`."""
+
+    instance_id = models.BigIntegerField()
+    started_at = models.DateTimeField()
+    reported_at = models.DateTimeField()
+    counters = models.JSONField()
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("instance_id", "started_at"), name="unserved_once_per_process"),)
+
+
+class ReviewedCalls(models.Model):
+    """The calls that a review showed when it was approved. They are no part of what is signed."""
+
+    review = models.ForeignKey("Review", on_delete=models.CASCADE, related_name="+")
+    system_slug = models.CharField(max_length=100, blank=True)
+    """If external users only see these calls as members of a system's team: that system."""
+    counts = models.JSONField()
+    """A list of `registry.telemetry.counted_calls.CountedCalls`."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("review", "system_slug"), name="reviewed_calls_once"),)
 
 
 class TrafficTotal(models.Model):

@@ -83,6 +83,10 @@ class InstanceStatus:
         return features.LAST_REPORT in self.report.instance.features and self.state in ("behind", "silent")
 
     @property
+    def miscounted_contracts(self) -> list[str]:
+        return [name for name, totals in self.report.counters.items() if "has_impossible_durations" in totals]
+
+    @property
     def caller_timeouts(self) -> list[tuple[str, int]]:
         """The contracts whose attempts it ends too early, each with its own timeout in milliseconds."""
         if self.state == "silent":

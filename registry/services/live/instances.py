@@ -46,6 +46,7 @@ def report(
     sdk: str,
     started_at: datetime,
     integrations: Mapping[str, IntegrationReport],
+    unserved: Mapping[tuple[str, str], Counters] | None = None,
     features: frozenset[str] = frozenset(),
     now: datetime | None = None,
 ) -> Allotments:
@@ -68,7 +69,9 @@ def report(
             fix = "Report only integrations whose settings this system reads."
             validator.add_error(f"integrations.{slug[:100]}", "is not served to this system here", fix)
     validator.raise_if_invalid()
-    valid_report = Report(system.slug, environment.slug, instance, sdk, features, started_at, integrations)
+    valid_report = Report(
+        system.slug, environment.slug, instance, sdk, features, started_at, integrations, unserved or {}
+    )
     with connection.cursor() as cursor:
         return store_reports(cursor, [valid_report], now or timezone.now(), REPORT_EVERY_SECONDS)[0]
 

@@ -1,0 +1,96 @@
+"""What reports add to the calls of one contract. Pure functions."""
+
+import math
+from collections.abc import Mapping
+from datetime import datetime
+from itertools import zip_longest
+from operator import sub
+from typing import Any, NamedTuple
+
+from .reports import LATENCY_BUCKETS_MS, TOTALS, Counters, Growth, WholeCalls, compute_growth, merge_totals
+
+BUCKET_COUNT = len(LATENCY_BUCKETS_MS) + 1
+_WHOLE_COUNTS = ("whole_calls", "rescued", "cancelled", "own_timeouts")
+"""The stored list "whole" has these, and then the buckets of successes and those of failures."""
+_SUCCESSES = slice(len(_WHOLE_COUNTS), len(_WHOLE_COUNTS) + BUCKET_COUNT)
+
+
+class Addition(NamedTuple):
+    """What one report adds."""
+
+    growth: Growth
+    whole_growth: list[int]
+    whole_calls: WholeCalls | None
+    elapsed_s: float
+
+    @property
+    def is_empty(self) -> bool:
+        return not (
+            any(self.growth) or any(self.whole_growth) or (self.whole_calls and self.whole_calls.longest_open_ms)
+        )
+
+    @property
+    def slowest_success_ms(self) -> int:
+        """A process reports its slowest call ever, which may be weeks old. The buckets limit that to the new calls."""
+        successes = self.whole_growth[_SUCCESSES]
+        if self.whole_calls is None or not any(successes):
+            return 0
+        index = max(index for index, calls in enumerate(successes) if calls)
+        low, high = (0, *LATENCY_BUCKETS_MS, 0)[index : index + 2]
+        reported_ms = self.whole_calls.slowest_success_ms
+        return reported_ms if low <= reported_ms <= (high or reported_ms) else high
+
+
+def advance_totals(
+    counters: Counters, before: Mapping[str, Any], now: datetime, elapsed_s: float, *, is_fresh: bool
+) -> tuple[dict[str, Any], Addition]:
+    """Return the totals to store for a process, and what they add to those `before`."""
+    totals = merge_totals(counters, before)
+    growth = compute_growth(before, totals, is_fresh=is_fresh)
+    for key in ("whole", "own_timeout_hit_s"):
+        if key in before:
+            totals[key] = before[key]
+    whole = counters.whole_calls
+    if whole is None or "has_impossible_durations" in totals:
+        return totals, Addition(growth, [], None, elapsed_s)
+    reported = [counters.calls, whole.rescued, whole.cancelled, whole.own_timeouts, *whole.successes, *whole.failures]
+    old = before.get("whole") or ([0] * len(reported) if is_fresh or not before else reported)
+    totals["whole"] = list(map(max, reported, old))
+    whole_growth = list(map(sub, totals["whole"], old))
+    if whole.own_timeout_ms:
+        totals["own_timeout_ms"] = whole.own_timeout_ms
+    if whole_growth[_WHOLE_COUNTS.index("own_timeouts")]:
+        totals["own_timeout_hit_s"] = int(now.timestamp())
+    return totals, Addition(growth, whole_growth, whole, elapsed_s)
+
+
+def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
+    """Add up the reports of one contract, under the names of `totals.COLUMNS`."""
+    sums = _add_lists([addition.growth for addition in additions])
+    whole_sums = _add_lists([[0] * len(_WHOLE_COUNTS), *(addition.whole_growth for addition in additions)])
+    whole_calls = [addition.whole_calls for addition in additions if addition.whole_calls]
+    older = [addition.growth[len(TOTALS) :] for addition in additions if addition.whole_calls is None]
+    return {
+        **dict(zip(TOTALS, sums, strict=False)),
+        **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),
+        "latency": sums[len(TOTALS) :],
+        "older_latency": _add_lists(older),
+        "success_latency": whole_sums[_SUCCESSES],
+        "failure_latency": whole_sums[_SUCCESSES.stop :],
+        "slowest_success_ms": max(addition.slowest_success_ms for addition in additions),
+        "longest_open_ms": max((whole.longest_open_ms for whole in whole_calls), default=0),
+        "own_timeout_ms": min(filter(None, (whole.own_timeout_ms for whole in whole_calls)), default=None),
+        "recent": math.ceil(sum(_count_recent_attempts(addition, interval_s) for addition in additions)),
+        "minutes": max(1, *(int(addition.elapsed_s // 60) for addition in additions)),
+    }
+
+
+def _count_recent_attempts(addition: Addition, interval_s: int) -> float:
+    """A report that was held up has the calls of several minutes, which must not look like a burst."""
+    calls, _, retries = addition.growth[:3]
+    share = min(interval_s, 60) / addition.elapsed_s if addition.elapsed_s > 60 else 1
+    return share * (calls + retries)
+
+
+def _add_lists(lists: list[list[int]]) -> list[int]:
+    return list(map(sum, zip_longest(*lists, fillvalue=0)))
