@@ -25,6 +25,7 @@ from registry.access import permissions
 from registry.delivery import longer_waits
 from registry.delivery.overrides import apply_patch, merge_patches, narrow_to_environment
 from registry.design.record import DesignRecord
+from registry.design.record.durations import format_ms
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.policy import Policy
 from registry.models import Environment, Integration, Override, Release
@@ -37,7 +38,7 @@ from registry.services.live.plans.state import (
     Action,
     Step,
 )
-from registry.services.monitoring import effects
+from registry.services.monitoring import effects, own_timeouts
 from registry.support.errors import DomainError
 
 MAX_WAIT_S = 3_600
@@ -181,7 +182,17 @@ def close_breaker(request: PageRequest, slug: str) -> HttpResponse:
 def wait_longer(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     effect = "Shorter timeouts rise to this, so callers stay busy longer. An open breaker closes after its next trials."
-    words = Words("Wait longer", effect, "Calls wait longer")
+    limits = []
+    for (_, environment_id, contract), own in sorted(own_timeouts.load([integration.pk]).items()):
+        if environment_id == before.environment_id:
+            limits.append(
+                f"This can't help calls of {contract} beyond the service's own timeout of {format_ms(own.timeout_ms)}."
+            )
+    words = Words(
+        "Wait longer",
+        " ".join([*limits, effect]),
+        " ".join([*limits, "The signed timeouts are longer" if limits else "Calls wait longer"]),
+    )
 
     def build_parts(policy: Policy, cleaned: form_pages.FormData) -> dict[str, Any]:
         return longer_waits.build_patch(policy, int(cleaned["seconds"] * 1_000))

@@ -98,7 +98,9 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     def offer(label: str, page: str, effect: str) -> Action:
         return Action(label, build_url(page, caller, contract=reading.contract), effect, caller)
 
-    if reading.cause == "cut_off":
+    if caller.ending_own_timeout_ms:
+        yield offer("Wait longer", "wait-longer", "Can't help, because the timeout is in the service's code.")
+    elif reading.cause == "cut_off":
         yield offer("Wait longer", "wait-longer", "Helps if the provider is only slow.")
     policies = (caller.settings, *caller.settings.get("operations", ()))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):

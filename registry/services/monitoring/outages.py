@@ -11,6 +11,7 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import OuterRef
 from django.utils import timezone
 
+from registry.design.record.durations import format_ms
 from registry.formats.monitoring.alerts import ERROR_ALERTS
 from registry.models import (
     Alert,
@@ -27,7 +28,7 @@ from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, T
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
-from registry.services.monitoring import latest_calls
+from registry.services.monitoring import latest_calls, own_timeouts
 from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading, is_failing_share
@@ -66,6 +67,12 @@ class Caller:
     latest: latest_calls.LatestCalls = field(default_factory=latest_calls.LatestCalls)
     earlier_releases: list[Release] = field(default_factory=list)
     """Those that the failed calls may have used, unless that is only `release`."""
+    own_timeout: own_timeouts.OwnTimeout | None = None
+
+    @property
+    def ending_own_timeout_ms(self) -> int | None:
+        """The timeout in the service's code, if that ends the calls and not a signed one."""
+        return self.own_timeout.timeout_ms if self.own_timeout and self.own_timeout.ends_calls else None
 
     @cached_property
     def settings(self) -> dict[str, Any]:
@@ -84,6 +91,8 @@ class Caller:
             and self.reading.contract not in self.release.settings["contracts"]
         ):
             return f"The served version has no contract {self.reading.contract}, but the service calls it."
+        if own_ms := self.ending_own_timeout_ms:
+            return f"Calls hit the service's own timeout of {format_ms(own_ms)}."
         current_cause = self.reading.describe_cause(_read_timeouts_ms(self.settings))
         if self.reading.source != SDK:
             return current_cause
@@ -274,6 +283,10 @@ def _add_minutes(callers: list[Caller]) -> None:
     integration_ids = {caller.integration.pk for caller in callers}
     minutes_by_place = minutes.load_many(integration_ids, {caller.environment.pk for caller in callers})
     latest_by_place = latest_calls.load({caller.integration.pk for caller in callers if caller.reading.failed})
+    cut_off = [caller for caller in callers if caller.reading.cause == "cut_off"]
+    timeouts = own_timeouts.load({caller.integration.pk for caller in cut_off}) if cut_off else {}
+    for caller in cut_off:
+        caller.own_timeout = timeouts.get((caller.integration.pk, caller.environment.pk, caller.reading.contract))
     for caller in callers:
         reading = caller.reading
         latest = latest_by_place[caller.integration.pk, caller.environment.pk, reading.contract]
