@@ -4,6 +4,7 @@
 (() => {
   const REFRESH_MS = 15000;
   const MARK_STYLES = { release: ["--ink-faint", []], override: ["--warn", [4, 3]], alert: ["--warn", [2, 2]] };
+  const WHOLE_STEPS = [...Array(12).keys()].flatMap((power) => [1, 2, 5].map((step) => step * 10 ** power));
   const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
   const shortNumbers = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
   const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", timeZone: "UTC" });
@@ -82,7 +83,14 @@
     }
   }
 
+  function formatTick(tick, unit) {
+    if (unit === "ms") return tick < 1000 ? `${numbers.format(tick)} ms` : `${numbers.format(tick / 1000)} s`;
+    return unit === "%" ? `${numbers.format(tick)} %` : shortNumbers.format(tick);
+  }
+
   function createPlot(figure, area, columns) {
+    const { unit } = figure.dataset;
+    const steps = unit === "%" ? {} : { incrs: WHOLE_STEPS };
     const measures = getMeasures(figure);
     const axis = { stroke: () => resolveColor("--ink-faint"), font: `11px ${getComputedStyle(area).fontFamily}`, ticks: { show: false } };
     const findRange = (_, min, max) => [Math.min(min ?? 0, 0), Math.max(max ?? 0, health.levels[measures[0]] ?? 0) * 1.1 || 1];
@@ -96,7 +104,7 @@
       scales: { y: { range: findRange } },
       axes: [
         { ...axis, size: 20, gap: 4, space: 60, grid: { show: false }, values: (_, times) => times.map(formatTime) },
-        { ...axis, size: 34, gap: 4, space: 24, grid: { stroke: () => resolveColor("--line"), width: 1 }, values: (_, ticks) => ticks.map(shortNumbers.format) },
+        { ...axis, size: 48, gap: 4, space: 24, ...steps, grid: { stroke: () => resolveColor("--line"), width: 1 }, values: (_, ticks) => ticks.map((tick) => formatTick(tick, unit)) },
       ],
       series: [{}, ...measures.map((_, index) => ({
         stroke: () => resolveColor(index ? "--ink-faint" : "--accent"),
