@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from console.changes.alignment import Budget
+from console.charts.call_durations import Picture
 from console.document.block_form import BlockForm
 from console.document.blocks.listing import build_tree
 from console.document.compared_nodes import ComparedNode, has_changes, iter_changes
@@ -142,6 +143,11 @@ class Sheet:
 
     @cached_property
     def pending_by_block(self) -> ByBlock[Any]:
+        return {}
+
+    @cached_property
+    def duration_pictures(self) -> dict[str, Picture]:
+        """By the address of each contract's timeouts."""
         return {}
 
     @cached_property

@@ -8,6 +8,7 @@ from typing import Any
 from django.middleware.csrf import get_token
 from django.urls import reverse
 
+from console.charts import call_durations
 from console.current_user import get_user
 from console.document.nodes import Node
 from console.document.offers import BlockOffer, find_offer
@@ -24,7 +25,7 @@ from registry.models import Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
-from registry.services.monitoring.observations.estimates import load_all_estimates
+from registry.services.monitoring.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate, has_blanks
 
 OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
@@ -172,6 +173,8 @@ class VersionSheet(DiscussedSheet):
             remarks[address] += [finding for _, finding in findings]
         for address, estimates in self.estimates_by_block.items():
             remarks[address] += [estimate for _, estimate in estimates]
+        for address, picture in self.duration_pictures.items():
+            remarks[address] += [picture.bars, picture.lines, picture.proposals, [row.lost for row in picture.rows]]
         for address, threads in self.threads_by_block.items():
             remarks[address] += [(display.label, display.thread.updated_at) for _, display in threads]
         for address, sentence in self.live_values.items():
@@ -189,14 +192,28 @@ class VersionSheet(DiscussedSheet):
         return self.group_by_block(self.findings, lambda finding: finding.path)
 
     @cached_property
+    def traffic(self) -> Traffic:
+        """Only for a version that is being written, or in which traffic could fill a blank."""
+        if self.is_draft or (self.is_editable and any(map(has_blanks, self.record.contracts))):
+            return load_traffic(self.integration, self.record)
+        return Traffic([])
+
+    @cached_property
+    def duration_pictures(self) -> dict[str, call_durations.Picture]:
+        if not self.traffic.parts:
+            return {}
+        signed = self.integration.in_force.record if self.integration.in_force else None
+        blocks = {contract.stored.name: contract["policy"]["timeouts"] for contract in self.root["contracts"]}
+        pictures = call_durations.draw_all(self.traffic, signed, self.record, proposes=self.is_editable)
+        return {blocks[picture.contract].address: picture for picture in pictures}
+
+    @cached_property
     def estimates_by_block(self) -> ByBlock[Estimate]:
         """Beside a stated value, only a draft has some, and only from telemetry."""
-        if not self.is_draft and not (self.is_editable and any(map(has_blanks, self.record.contracts))):
-            return {}
         estimates: list[Estimate] = []
-        for contract in load_all_estimates(self.integration.pk, self.record):
-            shows_all = self.is_draft and contract.measurement
-            estimates += [estimate for estimate in contract.estimates if shows_all or not estimate.setting]
+        for contract in self.record.contracts if self.traffic.parts else ():
+            shows_all = self.is_draft and contract.name in self.traffic.measurements
+            estimates += [own for own in self.traffic.list_estimates(contract) if shows_all or not own.setting]
         return self.group_by_block(estimates, lambda estimate: estimate.pointer)
 
     @cached_property

@@ -12,7 +12,7 @@ from django.utils import timezone
 from django.utils.safestring import mark_safe
 from django_htmx.http import HttpResponseClientRefresh
 
-from console.charts import history_charts
+from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.pickers import load_names
@@ -29,7 +29,7 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.live import releases
 from registry.services.monitoring import paging, waiting_letters
-from registry.services.monitoring.observations.estimates import load_all_estimates
+from registry.services.monitoring.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 
@@ -87,7 +87,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     system_names, team_names, _ = load_names(live_record)
     contacts = _list_live_contacts(integration, environment, revision)
     topology = render_topology_svg(_name_todays_teams(live_record, contacts), live_state, system_names, team_names)
-    observations = _describe_observations(integration, record, readings)
+    observations = _describe_observations(integration, readings) | _describe_traffic(integration, environment)
     if count := len(observations["differences"]):
         concerns.append(Concern("warn", f"{format_count(count, 'difference')} from the design", "#observed"))
     context = subject.build_head_context(integration, by=by, tab="overview") | {
@@ -99,7 +99,11 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         # The exporter escapes its text.
         "topology": mark_safe(topology),  # noqa: S308
         "concerns": [*concerns, *_list_design_concerns(integration)],
-        "has_reports": bool(readings or vars(integration)["reporting"]),
+        "has_reports": bool(
+            readings
+            or (observations["measured_contracts"] and not integration.in_force)
+            or vars(integration)["reporting"]
+        ),
         **charts,
         **observations,
         **checks,
@@ -149,7 +153,7 @@ def _list_retrying(record: DesignRecord) -> set[str]:
     return {contract.name or "" for contract in record.contracts if contract.policy.retry.max_retries}
 
 
-def _describe_observations(integration: Integration, record: DesignRecord, readings: list[Reading]) -> dict[str, Any]:
+def _describe_observations(integration: Integration, readings: list[Reading]) -> dict[str, Any]:
     entries = Observation.objects.current().filter(integration=integration).select_related("environment")
     rows = shorten(entries.with_other_traffic().order_by("-calls_per_minute", "id"), MAX_OBSERVATIONS, "observations")
     for entry in rows:
@@ -162,16 +166,29 @@ def _describe_observations(integration: Integration, record: DesignRecord, readi
         if entry.state != Observation.State.NOT_OBSERVED and (entry.is_accepted or entry not in symptoms)
     ]
     doubt = next((reading.reason for reading in readings if not reading.is_known), "")
-    measured_contracts = load_all_estimates(integration.pk, record)
     return {
         "differences": differences,
         "hides_estimates": any(reading.may_hide_outage(timezone.now().timestamp()) for reading in readings),
         "has_failures": bool(failing),
         "doubt": doubt,
         "gaps": [entry for entry in rows if entry.state == Observation.State.NOT_OBSERVED],
-        "measured_contracts": measured_contracts,
-        "has_telemetry": any(contract.measurement for contract in measured_contracts),
     }
+
+
+def _describe_traffic(integration: Integration, environment: Environment | None) -> dict[str, Any]:
+    assert integration.current is not None
+    signed = integration.in_force.record if integration.in_force else None
+    record = signed if signed and integration.current == integration.in_force else integration.current.record
+    traffic = load_traffic(integration, record)
+    pictures = call_durations.draw_all(
+        traffic, signed, record, environment=environment.slug if environment else "", proposes=True
+    )
+    contracts = {contract.name: contract for contract in (*record.contracts, *(signed.contracts if signed else ()))}
+    measured = [
+        (picture, traffic.list_estimates(contracts[picture.contract]), traffic.measurements.get(picture.contract))
+        for picture in pictures
+    ]
+    return {"measured_contracts": measured, "has_telemetry": bool(traffic.measurements)}
 
 
 def _list_operating_concerns(

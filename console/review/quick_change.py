@@ -30,6 +30,7 @@ from registry.services import coverage, real_calls
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
 from registry.services.live.forecasts import forecast_approval
+from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import quick_changes
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -162,7 +163,7 @@ def _render_page(
         "comparison": Comparison(current.record, record),
         "repeated_writes": repeated_writes.list_new_sentences(current.record, record),
         "first_retries": repeated_writes.list_first_retries(current.record, record),
-        "call_effects": real_calls.list_effects(integration.pk, current.record, record),
+        "call_effects": real_calls.list_effects(load_traffic(integration, record), current.record, record),
         "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
     }
     if current == integration.in_force:

@@ -13,6 +13,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
+from console.charts import call_durations
 from console.current_user import get_user
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, TextField
@@ -40,7 +41,7 @@ from registry.models import (
 from registry.services import coverage, real_calls
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.monitoring.observations.estimates import load_estimates
+from registry.services.monitoring.traffic import load_kept_traffic, load_traffic
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
 from registry.support.errors import DomainError, Invalid
@@ -188,7 +189,6 @@ def _render_review_page(
     context = subject.build_head_context(integration, by=by, tab="changes") | {
         "review": selected_round,
         "rounds": rounds,
-        "measured_contracts": load_estimates(record) if selected_round.is_open else [],
         "may_mark": selected_round.is_open and is_newest,
         "viewed": viewed.get_sections(selected_round, by=by),
         "base": base,
@@ -206,7 +206,10 @@ def _render_review_page(
     if selected_round.is_open and base:
         context["own_consequences"] = assess(base.record, record)
         context["kept_values"] = list_kept_values(base.record, record)
-        context["call_effects"] = real_calls.list_effects(integration.pk, base.record, record)
+    traffic = load_traffic(integration, record) if selected_round.is_open else load_kept_traffic(selected_round)
+    if selected_round.is_open or traffic.parts:
+        context["call_effects"] = real_calls.list_effects(traffic, base.record if base else None, record)
+        context["duration_pictures"] = call_durations.draw_all(traffic, base.record if base else None, record)
     if selected_round.is_open:
         context["impact"] = across.compute_impact(selected_round.revision, base.record if base else None, record)
     return render(request, "console/review/review.html", context, status=status)

@@ -21,10 +21,12 @@ from registry.access.permissions import RoleOffer
 from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
+from registry.services import real_calls
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.plan import StalePlan
+from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import reviews
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
@@ -220,6 +222,9 @@ def _render_page(
         "still_missing": still_missing,
         "last": None if still_missing else describe_last_signature(review, verdict, forecast),
         "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, review.record),
+        "call_effects": real_calls.list_effects(
+            load_traffic(integration, review.record), base.record if base else None, review.record
+        ),
         "forecast": forecast,
         "refused": error,
     }

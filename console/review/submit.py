@@ -40,6 +40,7 @@ from registry.models import (
 from registry.services import coverage, real_calls, requirements
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
+from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import reviews, submitting
 from registry.services.signers import list_signers
 from registry.support.errors import DomainError, Invalid, Stale
@@ -207,7 +208,8 @@ def _render_submit_page(
         context["listed_changes"] = list_changes(Sheet(draft.record, base.record))
         context["own_consequences"] = assess(base.record, draft.record)
         context["kept_values"] = list_kept_values(base.record, draft.record)
-        context["call_effects"] = real_calls.list_effects(integration.pk, base.record, draft.record)
+    traffic = load_traffic(integration, draft.record)
+    context["call_effects"] = real_calls.list_effects(traffic, base.record if base else None, draft.record)
     if request.htmx:
         return JsonResponse({"body": render_to_string("console/document/submit_dialog.html", context, request)})
     return render(request, "console/review/submit.html", context, status=status)

@@ -6,6 +6,7 @@ from typing import Any
 from django import forms
 from django.conf import settings
 from django.contrib import messages
+from django.db.models import Q
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.utils import timezone
@@ -24,13 +25,13 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, HTTP, Contract
 from registry.models import Environment, InstanceReport, Integration, Release, System
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
-from registry.models.monitoring import days as traffic_days
 from registry.models.monitoring import minutes
 from registry.services.accounts import tokens
+from registry.services.monitoring.traffic import load_traffic
 
 
 class ConnectForm(forms.Form):
-    """A token for one of the integration's systems, in an environment that serves it."""
+    """A token for one of the integration's systems, in any environment. Calls count before anything is served."""
 
     system = forms.ModelChoiceField(System.objects.none(), to_field_name="slug", empty_label=None)
     environment = forms.ModelChoiceField(Environment.objects.none(), to_field_name="slug", empty_label=None)
@@ -41,13 +42,15 @@ class ConnectForm(forms.Form):
         self.contracts = [contract for contract in record.contracts if contract.protocol in CALL_PROTOCOLS]
         self.contract = min(self.contracts, key=lambda own: own.name != request.GET.get("contract"), default=Contract())
         served = Release.objects.filter(integration=integration).values("environment")
-        environments = Environment.objects.filter(pk__in=served)
+        environments = Environment.objects.annotate(is_served=Q(pk__in=served))
         # A client can only call in an environment in which the provider has an address.
         addresses = [address for contract in record.contracts for address in contract.base_urls]
         addressed = {address.environment for address in addresses if address.url}
         requested = request.GET.get("environment")
         environment = min(
-            environments, key=lambda row: (row.slug != requested, row.slug not in addressed, row.distance), default=None
+            environments,
+            key=lambda row: (row.slug != requested, not row.is_served, row.slug not in addressed, row.distance),
+            default=None,
         )
         initial = {"system": self.contract.consumer or next(iter(consumers), None), "environment": environment}
         super().__init__(request.POST if request.method == "POST" else None, initial=initial)
@@ -70,9 +73,9 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     context: dict[str, Any] = {"integration": integration}
     if not is_poll:
         context |= subject.build_head_context(integration, by=by, tab="live")
-    if integration.in_force is None:
-        return render(request, "console/set_up/connect.html", context)
-    record = integration.in_force.record
+    revision = integration.in_force or integration.current
+    assert revision is not None
+    record = revision.record
     secret = ""
     form = ConnectForm(request, integration=integration, record=record)
     if form.is_valid():
@@ -92,7 +95,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     context |= {"contract": contract, "environment": environment}
     if environment:
         context["served_contracts"] = [own.name for own in record.contracts]
-        context |= _load_reports(integration, environment, contract)
+        context |= _load_reports(integration, record, environment, contract)
     if is_poll:
         return render(request, "console/set_up/first_report.html", context)
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
@@ -109,15 +112,17 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     return render(request, "console/set_up/connect.html", context, status=get_form_status(form))
 
 
-def _load_reports(integration: Integration, environment: Environment, contract: Contract) -> dict[str, Any]:
+def _load_reports(
+    integration: Integration, record: DesignRecord, environment: Environment, contract: Contract
+) -> dict[str, Any]:
     reports = InstanceReport.objects.filter(
         integration=integration, environment=environment, reported_at__gte=timezone.now() - SILENT_AFTER
     )
     last_report = reports.select_related("instance").order_by("-instance__started_at").first()
+    everywhere = load_traffic(integration, record).list_environments(contract.name)
+    counted = next((own for own in everywhere if own.environment == environment.slug and not own.is_telemetry), None)
     if last_report is None:
-        return {}
-    everywhere = traffic_days.load(integration.pk).get(contract.name or "", [])
-    counted = next((own for own in everywhere if own.environment == environment.slug), None)
+        return {"counted": counted}
     context: dict[str, Any] = {
         "last_report": last_report,
         "counted": counted,

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
-from registry.models.monitoring import days
-from registry.telemetry.call_effects import Change, list_changes
+from registry.services.monitoring.traffic import Traffic
+from registry.telemetry.call_effects import Change, ShorterTimeout, list_changes
 from registry.telemetry.counted_calls import CountedCalls
 
 NO_CALLS = "No calls were counted by an SDK, so the effect isn't known."
@@ -24,31 +24,38 @@ class CallEffect:
         return f"{self.contract}: {self.change}. {self.sentence}".removeprefix(": ")
 
 
-def list_effects(integration_id: int, old: DesignRecord, new: DesignRecord) -> list[CallEffect]:
-    pairs = []
-    for new_index, old_index in sorted(match(old.contracts, new.contracts).items()):
-        before, after = old.contracts[old_index], new.contracts[new_index]
-        if after.protocol in CALL_PROTOCOLS and before.policy != after.policy:
-            pairs.append((before, after))
-    if not pairs:
-        return []
-    counted_by_contract = days.load(integration_id)
+def pair_contracts(old: DesignRecord | None, new: DesignRecord) -> list[tuple[Contract, Contract]]:
+    """Return each contract for calls with its earlier self, which is empty if it is new."""
+    old_contracts = old.contracts if old else ()
+    earlier = {index: old_contracts[old_index] for index, old_index in match(old_contracts, new.contracts).items()}
+    pairs = [(earlier.get(index, Contract()), contract) for index, contract in enumerate(new.contracts)]
+    return [(before, after) for before, after in pairs if after.name and after.protocol in CALL_PROTOCOLS]
+
+
+def list_effects(traffic: Traffic, old: DesignRecord | None, new: DesignRecord) -> list[CallEffect]:
     effects = []
-    for before, after in pairs:
-        name = str(after.name) if len(new.contracts) > 1 else ""
-        for change, sentence in _describe(before, after, counted_by_contract.get(str(before.name), [])).items():
-            effects.append(CallEffect(name, change.title, sentence))
+    for before, after in pair_contracts(old, new):
+        environments = traffic.list_environments(before.name, after.name)
+        if before.policy != after.policy and (before.name or environments):
+            name = str(after.name) if len(new.contracts) > 1 else ""
+            for change, sentences in _describe(before, after, environments).items():
+                effects.append(CallEffect(name, change.title, " ".join(sentences)))
     return list(dict.fromkeys(effects))
 
 
-def _describe(before: Contract, after: Contract, environments: list[CountedCalls]) -> dict[Change, str]:
-    """Each change is judged in the first environment with calls in which it applies."""
-    sentences: dict[Change, str] = {}
+def _describe(before: Contract, after: Contract, environments: list[CountedCalls]) -> dict[Change, list[str]]:
+    """Each change gets a sentence for each environment with calls in which it applies. Telemetry only has durations."""
+    sentences: dict[Change, list[str]] = {}
     for counted in environments:
         for change in list_changes(before, after, counted.environment):
-            sentences.setdefault(change, change.describe_effect(counted))
+            if isinstance(change, ShorterTimeout) or not counted.is_telemetry:
+                sentences.setdefault(change, []).append(change.describe_effect(counted))
+    for change, own_sentences in sentences.items():
+        if change.advice:
+            own_sentences.append(change.advice)
+    has_counts = any(not counted.is_telemetry for counted in environments)
     own_policies = (*before.policy.environments, *after.policy.environments)
     for environment in ("", *(own.environment or "" for own in own_policies)):
         for change in list_changes(before, after, environment):
-            sentences.setdefault(change, NO_CALLS_THERE if environments else NO_CALLS)
+            sentences.setdefault(change, [NO_CALLS_THERE if has_counts else NO_CALLS])
     return sentences

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from typing import ClassVar
 
 from registry.design.quantities.plurals import format_count
 from registry.design.record.contracts import Contract
@@ -24,6 +25,7 @@ _LIMITS = {
 @dataclass(frozen=True, slots=True)
 class Change:
     title: str
+    advice: ClassVar[str] = ""
 
     def describe_effect(self, counted: CountedCalls) -> str:
         raise NotImplementedError
@@ -34,17 +36,18 @@ class ShorterTimeout(Change):
     limit_ms: int
     is_whole_call: bool
     applies_to_all: bool
+    includes_body: bool
 
     def describe_effect(self, counted: CountedCalls) -> str:
-        slower = counted.describe_slower(
+        slower = counted.describe_lost(
             self.limit_ms, is_whole_call=self.is_whole_call, applies_to_all=self.applies_to_all
         )
-        return f"{counted.span}, {slower}."
+        doubts = counted.list_doubts(self.limit_ms) if self.includes_body else []
+        return " ".join([f"{counted.span}, {slower}.", *doubts])
 
 
 class FirstTimeout(ShorterTimeout):
-    def describe_effect(self, counted: CountedCalls) -> str:
-        return f"{super().describe_effect(counted)} A slower call will end with the client's timeout error."
+    advice = "A slower call will end with the client's timeout error."
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +55,10 @@ class LongerTimeout(Change):
     old_ms: int
 
     def describe_effect(self, counted: CountedCalls) -> str:
-        """The counts don't say which timeout an attempt hit."""
+        """The counts don't say which of the signed timeouts an attempt hit."""
+        if counted.own_timeout_ms and counted.own_timeout_ms <= self.old_ms:
+            own = f"the service's own timeout was {format_ms(counted.own_timeout_ms)}"
+            return f"{counted.span}, {own}. A longer signed one can't help the calls that it ends."
         if not counted.timeouts:
             return f"{counted.span}, none of {format_count(counted.calls, 'call')} hit a timeout."
         hits = f"up to {format_count(counted.timeouts, 'attempt')} hit today's {format_ms(self.old_ms)}"
@@ -66,7 +72,9 @@ class FewerRetries(Change):
 
     def describe_effect(self, counted: CountedCalls) -> str:
         """Each call that would be lost made more retries than are kept."""
-        most = min(counted.retries // (self.kept_retries + 1), counted.calls - counted.failures)
+        most = min(
+            counted.retries // (self.kept_retries + 1), counted.rescued + counted.mixed_calls - counted.mixed_failures
+        )
         retries = "a retry"
         if self.kept_retries:
             retries = f"more than {format_count(self.kept_retries, 'retry', 'retries')}"
@@ -124,16 +132,18 @@ def _compare_calls(before: Policy, after: Policy, *, applies_to_all: bool) -> It
         old_ms, new_ms = getattr(getattr(before, part), name), getattr(getattr(after, part), name)
         if old_ms == new_ms:
             continue
-        is_whole_call = name == "total_ms"
+        is_whole_call, includes_body = name == "total_ms", name in ("total_ms", "attempt_timeout_ms")
         if old_ms is None:
-            yield FirstTimeout(f"A first {label} timeout", new_ms, is_whole_call, applies_to_all)
+            yield FirstTimeout(f"A first {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body)
         elif _is_lower(new_ms, old_ms):
-            yield ShorterTimeout(f"A shorter {label} timeout", new_ms, is_whole_call, applies_to_all)
+            yield ShorterTimeout(f"A shorter {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body)
         elif new_ms:
             yield LongerTimeout(f"A longer {label} timeout", old_ms)
         elif _is_lower(FALLBACK_TIMEOUTS_MS.get(name), old_ms):
             title = f"The SDKs' own {label} timeout, in the mode full"
-            yield ShorterTimeout(title, FALLBACK_TIMEOUTS_MS[name], is_whole_call, applies_to_all=False)
+            yield ShorterTimeout(
+                title, FALLBACK_TIMEOUTS_MS[name], is_whole_call, applies_to_all=False, includes_body=includes_body
+            )
         else:
             yield LongerTimeout(f"No {label} timeout", old_ms)
     old, new = before.retry, after.retry

@@ -1,15 +1,17 @@
-"""What was measured about a contract's settings, and what its timeouts would have done."""
+"""What was measured about a contract's load, limits and breaker."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from registry.design.quantities.plurals import format_count
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
 from registry.design.record.durations import format_amount
 
-from .differences import LIMITS, TIMEOUTS, find_peak, find_shortest_timeout_ms, locate_contract, locate_setting
-from .proposals import LOAD_HEADROOM, MAX_PER_MINUTE, MIN_CALLS, fit_timeout_ms, round_up
+from .counted_calls import CountedCalls
+from .differences import LIMITS, TIMEOUTS, find_peak, locate_contract, locate_setting
+from .proposals import LOAD_HEADROOM, MAX_PER_MINUTE, MIN_CALLS, round_up
 from .summary import Summary
-from .wording import format_p99, format_percent, format_rough
+from .wording import format_percent, format_period, format_rough
 
 AVERAGED = "From 5-minute averages over all instances"
 BURSTS = "From 5-minute averages: bursts are missed."
@@ -21,9 +23,7 @@ class Estimate:
     label: str
     setting: str
     measured: str
-    effect: str = ""
     precision: str = ""
-    has_effect: bool = False
     span: str = ""
     proposal: str = ""
     """A value for a blank setting, as a person would type it."""
@@ -31,7 +31,6 @@ class Estimate:
 
 def list_estimates(contract: Contract, environment: str, summary: Summary) -> Iterator[Estimate]:
     policy = contract.policy.for_environment(environment)
-    summary = summary.apply_timeout(find_shortest_timeout_ms(policy))
     expected = contract.expected_requests_per_minute
     usual_load, peak_load = format_rough(summary.usual_per_minute), format_rough(summary.peak_per_minute)
     pointer = f"{locate_contract(contract)}.expected_requests_per_minute"
@@ -39,14 +38,6 @@ def list_estimates(contract: Contract, environment: str, summary: Summary) -> It
     proposal = propose_load(contract, summary.usual_per_minute) if summary.calls >= MIN_CALLS else ""
     setting = format_setting(expected, "a minute")
     yield Estimate(pointer, "Expected load", setting, measured, precision=f"{AVERAGED}.", proposal=proposal)
-    for (part, name), label in TIMEOUTS.items():
-        pointer = locate_setting(contract, environment, part, name)
-        estimate = _estimate_timeout(
-            pointer, f"{label.capitalize()} timeout", getattr(getattr(policy, part), name), summary
-        )
-        if policy.operations and estimate.effect:
-            estimate = replace(estimate, precision=f"{estimate.precision} This includes operations with own timeouts.")
-        yield replace(estimate, proposal=format_setting(fit_timeout_ms(policy, name, summary), "ms"))
     for name, (_, label) in LIMITS.items():
         pointer = locate_setting(contract, environment, "rate_limit", name)
         setting = format_setting(getattr(policy.rate_limit, name), "a minute")
@@ -79,25 +70,18 @@ def format_setting(number: int | None, unit: str) -> str:
     return "" if number is None else format_amount(number, unit)
 
 
-def _estimate_timeout(pointer: str, label: str, timeout_ms: int | None, summary: Summary) -> Estimate:
-    setting = format_setting(timeout_ms, "ms")
-    p99 = summary.estimate_p99_ms()
-    if p99 is None:
-        return Estimate(pointer, label, setting, "Latency not observed", precision="The metric has no histogram.")
-    if summary.timed_calls < MIN_CALLS:
-        return Estimate(pointer, label, setting, "Latency not observed", precision="There were too few calls.")
-    if timeout_ms is None:
-        return Estimate(pointer, label, setting, format_p99(p99))
-    share = summary.estimate_share_slower(timeout_ms)
-    if not share.high:
-        hits = (
-            f"{format_percent(summary.cut_off / summary.calls)} of all calls hit the client's timeout."
-            if summary.cut_off
-            else ""
-        )
-        return Estimate(pointer, label, setting, format_p99(p99), "Would have cut off no calls.", hits)
-    effect = f"Would have cut off about {format_percent(share.likely)} of calls."
-    precision = f"The buckets allow {format_percent(share.low)} to {format_percent(share.high)}."
-    if share.low == share.high:
-        precision = "Counted per attempt."
-    return Estimate(pointer, label, setting, format_p99(p99), effect, precision, share.likely >= 0.01)
+def estimate_counted_load(contract: Contract, counted: CountedCalls) -> Estimate:
+    pointer = f"{locate_contract(contract)}.expected_requests_per_minute"
+    setting = format_setting(contract.expected_requests_per_minute, "a minute")
+    measured = f"Too few to propose a value: {format_count(counted.calls, 'call')} of the {MIN_CALLS} that it takes"
+    estimate = Estimate(pointer, "Expected load", setting, measured, span=counted.span)
+    if counted.calls < MIN_CALLS:
+        return estimate
+    per_minute = counted.calls / counted.active_minutes
+    period = format_period(60 * counted.active_minutes)
+    return replace(
+        estimate,
+        measured=f"About {format_rough(per_minute)} a minute, in {period} with calls",
+        precision=f"The busiest minute had about {format_count(counted.busiest_minute, 'call')}.",
+        proposal=propose_load(contract, per_minute),
+    )

@@ -2,8 +2,6 @@
 
 import math
 
-from registry.design.record.policy import DAY_MS, Policy
-
 from .current import BROKEN_SHARE
 from .summary import Summary
 
@@ -35,23 +33,6 @@ def propose_latency_ms(summary: Summary) -> int | None:
 def propose_timeout_ms(summary: Summary) -> int | None:
     latency_ms = propose_latency_ms(summary)
     return None if latency_ms is None else max(latency_ms, MIN_TIMEOUT_MS)
-
-
-def fit_timeout_ms(policy: Policy, name: str, summary: Summary) -> int | None:
-    """Return a value for a blank timeout that doesn't contradict the stated ones."""
-    retry, timeouts = policy.retry, policy.timeouts
-    measured_ms = propose_timeout_ms(summary)
-    if measured_ms is None or getattr(retry if name == "attempt_timeout_ms" else timeouts, name):
-        return None
-    attempt_ms = max(measured_ms, timeouts.read_ms or 0, timeouts.connect_ms or 0)
-    whole_ms = (retry.attempts or 1) * (retry.attempt_timeout_ms or attempt_ms) + sum(retry.waits_ms() or ())
-    if name == "total_ms":
-        return round_up(max(whole_ms, attempt_ms), DAY_MS)
-    if name == "read_ms":
-        fits = attempt_ms <= (retry.attempt_timeout_ms or timeouts.total_ms or DAY_MS)
-    else:
-        fits = whole_ms <= (timeouts.total_ms or DAY_MS)
-    return attempt_ms if fits else None
 
 
 def propose_load(summary: Summary) -> int:

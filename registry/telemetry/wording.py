@@ -1,7 +1,6 @@
 """Measured values in words, no more exact than they are."""
 
 import math
-from decimal import ROUND_CEILING, ROUND_FLOOR, Context
 
 from registry.design.quantities.plurals import format_count
 from registry.design.record.durations import format_ms
@@ -23,19 +22,10 @@ def format_percent(share: float) -> str:
     return f"{format_rough(100 * share)} %"
 
 
-def format_share_range(fewest: int, most: int, total: int) -> str:
-    """Round outwards, so that the true share stays within the range. An exact count needs no range."""
-    if not most:
-        return "none"
-    low = Context(prec=2, rounding=ROUND_FLOOR).divide(100 * fewest, total).normalize()
-    high = Context(prec=2, rounding=ROUND_CEILING).divide(100 * most, total).normalize()
-    if not fewest:
-        return f"at most {high:f} %"
-    if low == high:
-        return f"{high:f} %"
+def format_count_range(fewest: int, most: int) -> str:
     if fewest == most:
-        return f"{most:,}"
-    return f"{low:f} to {high:f} %"
+        return f"{most:,}" if most else "none"
+    return f"{fewest:,} to {most:,}" if fewest else f"at most {most:,}"
 
 
 def format_p99(p99: Range) -> str:

@@ -10,6 +10,7 @@ from sdk_contract.provider import Reply
 
 from registry.design.record import addresses
 from registry.models import TrafficDay
+from registry.services.monitoring.traffic import load_traffic
 from registry.services.real_calls import list_effects
 from tests.sdk.conftest import wait_until
 
@@ -51,7 +52,8 @@ def replay(sdk_integration, provider, change):
         for part, values in after.items():
             for name, value in values.items():
                 new = addresses.replace(new, f"contracts.0.policy.{part}.{name}", value)
-        sentences = {effect.change: effect.sentence for effect in list_effects(change.integration.pk, old, new)}
+        traffic = load_traffic(change.integration, new)
+        sentences = {effect.change: effect.sentence for effect in list_effects(traffic, old, new)}
         return sentences, sign_and_call(calls, after) - failures
 
     return compare
@@ -67,9 +69,13 @@ def test_shorter_timeouts(replay):
     calls = draw_calls([Reply(after_s=SLOW_S)], [Reply(after_s=SLOW_S)], [Reply(after_s=0.51)], [Reply(after_s=0.9)])
     after = {"timeouts": {"total_ms": 800, "read_ms": 800}, "retry": {"attempt_timeout_ms": 800}}
     sentences, lost = replay(calls, ONE_ATTEMPT, after)
-    low, high = read_numbers("N to N % of 16 calls took longer than 800 ms", sentences["A shorter total timeout"])
-    assert 0 < low <= 100 * lost / CALLS <= high < 50
-    assert read_numbers("at most N % of 16 calls had an attempt", sentences["A shorter attempt timeout"]) == [high]
+    low, high = read_numbers(
+        "N to N of 16 successful calls took longer than 800 ms", sentences["A shorter total timeout"]
+    )
+    assert 0 < low <= lost <= high < 8
+    assert read_numbers("at most N of 16 successful calls had an attempt", sentences["A shorter attempt timeout"]) == [
+        high
+    ]
 
 
 def test_a_longer_timeout(replay):

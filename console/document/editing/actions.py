@@ -21,8 +21,11 @@ from registry.formats.pasted import UnreadableText, json_bodies
 from registry.models import Team
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
+from registry.services.monitoring.traffic import load_traffic
 from registry.support.errors import Conflict
 from registry.support.names import derive_slug
+from registry.telemetry.differences import TIMEOUTS
+from registry.telemetry.timeout_proposals import list_affected
 
 
 def add_item(work: Workspace) -> None:
@@ -176,7 +179,18 @@ def take_proposal(work: Workspace) -> None:
     if not node.is_typed or node.stored is not None:
         raise Conflict("This value is no longer blank.", "Read it, and change it if you want.")
     typed_values.read_text(node, work.edit.text, work.names)
+    _require_no_lost_calls(work, node)
     texts.finish_typing(work, [node])
+
+
+def _require_no_lost_calls(work: Workspace, node: Node) -> None:
+    setting = (node.parent.spec.name if node.parent else "", node.spec.name)
+    if setting not in TIMEOUTS or node.contract is None or node.stored is None:
+        return
+    contract = node.contract.stored
+    measured = load_traffic(work.revision.integration, work.draft.record).list_environments(contract.name)
+    if any(counted.slowest_ms > node.stored for counted in list_affected(contract.policy, setting, measured)):
+        raise Conflict("A slower call has succeeded since this value was proposed.", "Look at the calls again.")
 
 
 BEFORE_TEXTS: dict[str, Callable[[Workspace], None]] = {

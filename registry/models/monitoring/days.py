@@ -1,20 +1,29 @@
 """The calls that SDKs reported for each contract in the last week."""
 
 import math
-from collections import defaultdict
+from collections.abc import Collection
+from dataclasses import fields
 from datetime import UTC, date, datetime, timedelta
 from itertools import pairwise
+from typing import Any
 
+from django.db.models import F, Max, Sum, Value
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.telemetry.counted_calls import CountedCalls
 from registry.telemetry.summary import Buckets
 
-from .traffic import TrafficDay
+from ..authoring.integrations import Integration
+from ..catalog import Environment, System
+from .traffic import DayOfCalls, TrafficDay, UnservedDay
 
 KEPT_DAYS = 7
-_BUCKET_LIMITS = tuple(pairwise((0, *LATENCY_BUCKETS_MS, math.inf)))
+BUCKET_LIMITS = tuple(pairwise((0, *LATENCY_BUCKETS_MS, math.inf)))
+_ENVIRONMENT_FIELDS = ("slug", "name", "is_production", "position")
+_DAY_FIELDS = [field.name for field in DayOfCalls._meta.fields]
+_COPIED_FIELDS = {field.name for field in fields(CountedCalls)}.intersection(_DAY_FIELDS) - {"environment"}
+_COLUMNS = (*_DAY_FIELDS, *(f"environment__{name}" for name in _ENVIRONMENT_FIELDS), "system_slug")
 
 
 def find_first_day(now: datetime) -> date:
@@ -22,39 +31,46 @@ def find_first_day(now: datetime) -> date:
     return (now.astimezone(UTC) - timedelta(days=KEPT_DAYS, hours=-12)).date()
 
 
-def load(integration_id: int) -> dict[str, list[CountedCalls]]:
-    """Return the environments with calls for each contract, the closest to production first. One query."""
+def load(integration: Integration, systems: Collection[str]) -> list[CountedCalls]:
+    """Return each day of the integration's calls, also of those that these systems made without settings. One query."""
     now = timezone.now()
-    rows = TrafficDay.objects.filter(integration=integration_id, day__gte=find_first_day(now))
-    days_by_place = defaultdict(list)
-    for row in sorted(rows.select_related("environment"), key=lambda row: row.environment.distance):
-        days_by_place[row.contract, row.environment_id].append(row)
-    by_contract = defaultdict(list)
-    for (contract, _), days in days_by_place.items():
-        if any(day.calls for day in days):
-            by_contract[contract].append(_add_days(days, now))
-    return dict(by_contract)
+    served = TrafficDay.objects.filter(integration=integration).annotate(system_slug=Value(""))
+    unserved = UnservedDay.objects.filter(integration_name=integration.slug, system__slug__in=systems)
+    tables = (served, unserved.annotate(system_slug=F("system__slug")))
+    first, second = (rows.filter(day__gte=find_first_day(now)).values(*_COLUMNS) for rows in tables)
+    return [_read_day(row, now) for row in first.union(second, all=True)]
 
 
-def _add_days(days: list[TrafficDay], now: datetime) -> CountedCalls:
-    buckets: Buckets = {}
-    for day in days:
-        for limits, calls in zip(_BUCKET_LIMITS, day.latency, strict=False):
-            buckets[limits] = buckets.get(limits, 0) + calls
+def _read_day(row: dict[str, Any], now: datetime) -> CountedCalls:
+    environment = Environment(**{name: row[f"environment__{name}"] for name in _ENVIRONMENT_FIELDS})
     return CountedCalls(
-        environment=days[0].environment.slug,
-        environment_name=days[0].environment.name,
-        period_s=(now - min(day.first_minute for day in days)).total_seconds(),
-        calls=sum(day.calls for day in days),
-        failures=sum(day.failures for day in days),
-        retries=sum(day.retries for day in days),
-        timeouts=sum(day.timeouts for day in days),
-        buckets=buckets,
-        active_minutes=sum(day.active_minutes for day in days),
-        busiest_minute=max(day.busiest_minute_attempts for day in days),
-        busiest_day=max(day.calls + day.retries for day in days),
+        **{name: row[name] for name in _COPIED_FIELDS},
+        environment=environment.slug,
+        environment_name=environment.name,
+        distance=environment.distance,
+        system=row["system_slug"],
+        period_s=(now - row["first_minute"]).total_seconds(),
+        first_s=row["first_minute"].timestamp(),
+        last_s=row["last_minute"].timestamp(),
+        successes=_read_buckets(row["success_latency"]),
+        failed=_read_buckets(row["failure_latency"]),
+        mixed=_read_buckets(row["latency"]),
+        busiest_minute=row["busiest_minute_attempts"],
+        busiest_day=row["calls"] + row["retries"],
     )
+
+
+def _read_buckets(counts: list[int]) -> Buckets:
+    return {limits: calls for limits, calls in zip(BUCKET_LIMITS, counts, strict=False) if calls}
+
+
+def list_unserved_names(system: System) -> list[Any]:
+    """Return the names under which a system made calls without settings in each environment, the busiest first."""
+    rows = UnservedDay.objects.filter(system=system, day__gte=find_first_day(timezone.now()))
+    names = rows.values("integration_name", "contract", environment_name=F("environment__name"))
+    return list(names.annotate(call_count=Sum("calls"), last_at=Max("last_minute")).order_by("-call_count"))
 
 
 def prune(now: datetime) -> None:
     TrafficDay.objects.filter(day__lt=find_first_day(now)).delete()
+    UnservedDay.objects.filter(day__lt=find_first_day(now)).delete()

@@ -64,11 +64,23 @@ def _build_days(place: dict[str, object], samples: list[Sample]) -> list[Traffic
         row = TrafficDay(**place, day=day, first_minute=first.at, last_minute=last.at)
         row.calls, row.failures = last.calls - first.calls, last.failures - first.failures
         row.retries = last.retries - first.retries
-        row.latency = [new - old for new, old in zip(last.latency, first.latency, strict=True)]
+        _add_whole_calls(row, [new - old for new, old in zip(last.latency, first.latency, strict=True)][:-1])
         row.active_minutes = _count_minutes(first, last)
         row.busiest_minute_attempts = max((new.calls - old.calls) // _count_minutes(old, new) for old, new in intervals)
         days.append(row)
     return days
+
+
+def _add_whole_calls(row: TrafficDay, buckets: list[int]) -> None:
+    """The made-up failures are the slowest calls."""
+    remaining = row.failures
+    for calls in reversed(buckets):
+        failed = min(calls, remaining)
+        remaining -= failed
+        row.failure_latency.insert(0, failed)
+        row.success_latency.insert(0, calls - failed)
+    used = [limit for limit, calls in zip(LATENCY_BUCKETS_MS, row.success_latency, strict=False) if calls]
+    row.whole_calls, row.slowest_success_ms, row.rescued = row.calls, max(used, default=0), row.retries // 3
 
 
 def _count_minutes(earlier: Sample, later: Sample) -> int:

@@ -17,6 +17,7 @@ from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Rev
 from registry.services import real_calls
 from registry.services.audit import events
 from registry.services.authoring import descriptions, verdicts
+from registry.services.monitoring.traffic import Traffic, load_traffic
 from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.validation import clean_line, mask_and_advise
 
@@ -59,9 +60,12 @@ def describe_consequences(base: Revision, record: DesignRecord) -> Preview:
         others.append(f"{name}: Is a write safe to repeat? {sentences}")
     if len(record.contracts) == 1:
         others = [sentence.removeprefix(f"{record.contracts[0].name}: ") for sentence in others]
+    traffic = Traffic([])
+    if any(old.policy != new.policy for old, new in real_calls.pair_contracts(base.record, record)):
+        traffic = load_traffic(base.integration, record).without_restricted()
     return {
         "kept_values": list_kept_values(base.record, record),
-        "call_effects": list(map(str, real_calls.list_effects(base.integration_id, base.record, record))),
+        "call_effects": list(map(str, real_calls.list_effects(traffic, base.record, record))),
         "other_consequences": others,
     }
 

@@ -33,6 +33,7 @@ from registry.services.authoring import descriptions, review_dates, revisions, v
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import promotions
 from registry.services.live.forecasts import Forecast, forecast_approval
+from registry.services.monitoring import traffic
 from registry.services.notifications import review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
 from registry.services.validation import clean_text
@@ -336,6 +337,7 @@ def _approve(
     review_dates.update_due_date(integration)
     new_releases = forecast.apply(revision, by=by, at=at)
     promotions.request(revision)
+    traffic.keep_with_review(review)
     return {
         "before": before,
         "after": {"state": str(integration.state), "version": revision.version, "reviewed_as": review.version},

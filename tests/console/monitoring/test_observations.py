@@ -42,7 +42,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
         ("/observations/names/", 10, "No decisions yet"),
         ("/connections/", 10, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 10, "Disconnect Production"),
-        (f"{PAYMENTS}/", 15, "Would have cut off about 4 % of calls."),
+        (f"{PAYMENTS}/", 15, "How long calls take"),
     ],
 )
 def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, expected):
@@ -136,7 +136,7 @@ def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     browse(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
     integration = Integration.objects.latest("pk")
     overview = text(browse(ann).get(f"/integrations/{integration.slug}/"))
-    assert "Expected load: not stated Usually 900 a minute" in overview
+    assert "Expected load: not stated. Usually 900 a minute" in overview
     corrections.delete(integration, by=ann)
     assert "Not in force yet" not in text(browse(ann).get("/problems/?source=undesigned"))
 
@@ -155,19 +155,17 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
     assert browse(cora).post(url).status_code == 403
     editor = browse(ann).post(url, follow=True)
-    assert (
-        "In 7 minutes of traffic: p99 about 3.3 s (between 2.5 s and 5 s). "
-        "Attempt timeout. Would have cut off no calls." in text(editor)
-    )
+    assert "Production (telemetry) · 7 minutes of traffic" in text(editor)
     block, address = OpenBlock(ann, "contracts[payments-api].policy.timeouts"), "contracts.0.policy.timeouts.read_ms"
     proposed = block.fields[address]
-    assert "Would have cut off about 1.5 % of calls." in block.save({address: "2500"}).margin
+    block.save({address: "1000"})
+    assert "had an attempt that took longer than 1 s" in text(browse(ann).get(f"{PAYMENTS}/submit/"))
     block.save({address: proposed})
     draft = Revision.objects.latest("number")
     assert not [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note=draft.change_note, justification="Measured")
     review = text(browse(cora).get(f"{PAYMENTS}/review/"))
-    assert "Measured: payments-api" in review
+    assert "How long calls take payments-api · Production (telemetry)" in review
     assert "Timeout below the measured p99 in Production." in review
 
 

@@ -6,12 +6,13 @@ import pytest
 from django.utils import timezone
 
 from registry.delivery.features import parse_features
-from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS, WholeCalls
 from registry.models import Observation, Review, TrafficDay
 from registry.models.monitoring import days
 from registry.services.authoring import revisions
 from registry.services.live import instances
 from registry.services.monitoring import sampling
+from registry.telemetry.counted_calls import add_up
 from tests.console.browsing import browse, form
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start
 
@@ -36,7 +37,10 @@ def report(author, catalog):
     def send(calls_by_limit, *, name="shop-1", environment="production", at=None, age_s=30, contract="", **counts):
         at = at or timezone.now()
         latency = (*(calls_by_limit.get(limit, 0) for limit in LATENCY_BUCKETS_MS), 0, 0)
-        counters = instances.Counters(calls=sum(latency), latency=latency, **counts)
+        failed = (counts.get("failures", 0), *[0] * 12)
+        successes = [calls - failures for calls, failures in zip(latency, failed, strict=False)]
+        whole_calls = WholeCalls(successes=successes, failures=failed, slowest_success_ms=max(calls_by_limit))
+        counters = instances.Counters(calls=sum(latency), latency=latency, whole_calls=whole_calls, **counts)
         contract = contract or str(load_revision().record.contracts[0].name)
         instances.report(
             system=catalog.systems["order-service"],
@@ -64,20 +68,19 @@ def take(client, label):
 
 
 def load_counted():
-    [[counted]] = days.load(load_revision().integration_id).values()
-    return counted
+    return add_up(days.load(load_revision().integration, []))
 
 
 @pytest.mark.slow
 def test_a_measured_timeout_is_taken_with_one_click_and_its_review_has_the_effect(author, report, paul):
     report({100: 600, 250: 396, 1_000: 4})
-    assert "Proposed: 500 ms" in read_part(author.get(f"{ADDRESS}/"), "#comparison")
-    take(author, "Take 500 ms as total timeout")
+    assert "Proposed: 1.5 s" in read_part(author.get(f"{ADDRESS}/"), "main")
+    take(author, "Take 1.5 s as total timeout")
     take(author, "Take 1500 per minute as expected load")
     contract = load_revision().record.contracts[0]
-    assert (contract.policy.timeouts.total_ms, contract.expected_requests_per_minute) == (500, 1_500)
+    assert (contract.policy.timeouts.total_ms, contract.expected_requests_per_minute) == (1_500, 1_500)
     assert [finding for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
-    sentence = "in Production, 0.4 % of 1,000 calls took longer than 500 ms."
+    sentence = "in Production, none of 1,000 successful calls took longer than 1.5 s."
     assert sentence in read_part(author.get(f"{ADDRESS}/submit/"), "[data-call-effect]")
     submit(author)
     assert sentence in read_part(browse(paul).get(f"{ADDRESS}/review/"), "[data-call-effect]")
@@ -93,10 +96,10 @@ def test_the_overview_names_the_busiest_minute(author, report):
 @pytest.mark.slow
 def test_a_proposal_replaces_no_value(author, report):
     report({250: 100})
-    fields = take(author, "Take 500 ms as total timeout")
+    fields = take(author, "Take 400 ms as total timeout")
     response = author.post(f"{DESIGN}take/", fields | {"text": "9 s"}, follow=True)
     assert "This value is no longer blank" in read_part(response, "body")
-    assert load_revision().record.contracts[0].policy.timeouts.total_ms == 500
+    assert load_revision().record.contracts[0].policy.timeouts.total_ms == 400
 
 
 @pytest.mark.slow
@@ -108,22 +111,32 @@ def test_too_few_successful_calls_propose_no_timeout(author, report, calls, fail
     assert "timeout" not in margin
 
 
+def test_a_proposal_is_not_taken_after_a_slower_success(author, report):
+    report({250: 100})
+    place = parse(author.get(DESIGN).content).select_one("[id^=durations] [name=at]")["value"]
+    report({1_000: 1}, environment="staging")
+    response = author.post(f"{DESIGN}take/", {"at": place, "text": "400 ms"}, follow=True)
+    assert "A slower call has succeeded" in read_part(response, "body")
+    assert load_revision().record.contracts[0].policy.timeouts.total_ms is None
+
+
 def test_quick_failures_do_not_shorten_the_proposal(author, report):
     report({5: 50_000, 1_000: 200}, failures=50_000)
-    assert "Take 2 s as total timeout" in read_part(author.get(DESIGN), "[data-measured]")
+    assert "Take 1.5 s as total timeout" in read_part(author.get(DESIGN), "[data-measured]")
 
 
 @pytest.mark.slow
-def test_change_shows_the_effect_in_the_nearest_environment_with_calls(author, report):
+def test_change_shows_the_effect_in_each_environment_with_calls(author, report):
     def preview():
         typed = {"preview": "1", "timeouts.total_ms": "800"}
         return read_part(author.post(f"{ADDRESS}/live/change/?environment=production", typed), "[data-call-effect]")
 
     assert "No calls were counted by an SDK, so the effect isn't known." in preview()
     report({100: 10}, environment="staging")
-    assert "in Staging, none of 10 calls took longer" in preview()
+    assert "in Staging, none of 10 successful calls took longer" in preview()
     report({100: 989, 1_000: 7, 2_500: 4})
-    assert "in Production, 0.4 to 1.1 % of 1,000 calls took longer than 800 ms." in preview()
+    assert "in Production, 4 to 11 of 1,000 successful calls took longer than 800 ms" in preview()
+    assert "in Staging, none" in preview()
 
 
 @pytest.mark.slow

@@ -2,7 +2,6 @@
 
 import math
 import random
-import re
 from itertools import pairwise
 
 import pytest
@@ -10,54 +9,97 @@ import pytest
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import Policy
+from registry.telemetry import timeout_proposals
 from registry.telemetry.call_effects import list_changes
-from registry.telemetry.counted_calls import CountedCalls
-from registry.telemetry.proposals import fit_timeout_ms
+from registry.telemetry.counted_calls import CountedCalls, add_up
 
 
-def count(durations_ms, untimed=0):
-    buckets = {}
-    for low, high in pairwise((0, *LATENCY_BUCKETS_MS, math.inf)):
-        buckets[low, high] = float(sum(low < duration <= high for duration in durations_ms[untimed:]))
-    return CountedCalls(
-        environment="production",
-        environment_name="Production",
-        period_s=7 * 86_400,
-        calls=len(durations_ms),
-        failures=0,
-        retries=6,
-        timeouts=0,
-        buckets=buckets,
-        active_minutes=1,
-        busiest_minute=1_140,
-        busiest_day=9_000,
-    )
+def fill_buckets(durations_ms):
+    limits = pairwise((0, *LATENCY_BUCKETS_MS, math.inf))
+    buckets = {(low, high): sum(low < duration <= high for duration in durations_ms) for low, high in limits}
+    return {limits: calls for limits, calls in buckets.items() if calls}
+
+
+def count(successes_ms, failures_ms=(), *, is_older=False, untimed=0, environment="production", **fields):
+    calls = len(successes_ms) + len(failures_ms)
+    if is_older:
+        fields["mixed"] = fill_buckets([*successes_ms, *failures_ms][untimed:])
+    else:
+        fields |= {"whole_calls": calls, "slowest_success_ms": math.ceil(max(successes_ms))}
+        fields |= {"successes": fill_buckets(successes_ms), "failed": fill_buckets(failures_ms)}
+    week = {"period_s": 7 * 86_400, "last_s": 7 * 86_400, "busiest_minute": 1_140, "busiest_day": 9_000}
+    counts = {"calls": calls, "failures": len(failures_ms), "retries": 6, "rescued": 6}
+    return CountedCalls(environment=environment, environment_name=environment.title(), **week | counts | fields)
+
+
+def propose(measured, stated=None, setting=("timeouts", "total_ms")):
+    environments = {"production": "Production", "staging": "Staging"}
+    return timeout_proposals.propose(Policy.model_validate(stated or {}), setting, measured, environments)
 
 
 def describe(old, new, counted):
     before, after = (Contract.model_validate({"policy": policy}) for policy in (old, new))
     return [
-        f"{change.title}. {change.describe_effect(counted)}" for change in list_changes(before, after, "production")
+        f"{change.title}. {change.describe_effect(counted)} {change.advice}"
+        for change in list_changes(before, after, "production")
     ]
 
 
-def test_the_true_share_lies_in_the_printed_range():
+def draw_durations(rng, most):
+    return [rng.lognormvariate(5, 2) for _ in range(rng.randint(1, most))]
+
+
+def test_the_true_number_lies_in_the_printed_range():
     rng = random.Random(7)
     for _ in range(200):
-        durations_ms = [rng.lognormvariate(5, 2) for _ in range(rng.randint(1, 300))]
+        new_ms, older_ms = draw_durations(rng, 300), draw_durations(rng, 50)
+        parts = [count(new_ms, draw_durations(rng, 20))]
+        if rng.random() < 0.5:
+            parts.append(count(older_ms, draw_durations(rng, 20), is_older=True, untimed=rng.choice([0, 20])))
+            new_ms += older_ms
         limit_ms = rng.choice([*LATENCY_BUCKETS_MS, 17, 800, 4_000, 45_000])
-        sentence = count(durations_ms, untimed=rng.choice([0, 0, 20])).describe_slower(limit_ms, is_whole_call=True)
-        share = sentence.partition(" of ")[0].replace("none", "0").replace("at most", "0 to")
-        bounds = [float(number) for number in re.findall("[0-9.]+", share)]
-        truth: float = sum(duration > limit_ms for duration in durations_ms)
-        if "%" in share:
-            truth = 100 * truth / len(durations_ms)
-        assert bounds[0] <= truth <= bounds[-1], sentence
+        sentence = add_up(parts).describe_lost(limit_ms, is_whole_call=True)
+        lost = sentence.partition(f" of {len(new_ms)} ")[0].replace("none", "0").replace("at most", "0 to")
+        bounds = list(map(int, lost.split(" to ")))
+        assert bounds[0] <= sum(duration > limit_ms for duration in new_ms) <= bounds[-1], sentence
 
 
 def test_an_exact_count_is_not_shown_as_a_range():
-    counted = count([40] * 311 + [7_000] * 2)
-    assert counted.describe_slower(500, is_whole_call=True) == "2 of 313 calls took longer than 500 ms"
+    sentence = count([40] * 311 + [7_000] * 2).describe_lost(500, is_whole_call=True)
+    assert sentence == "2 of 313 successful calls took longer than 500 ms, and would have failed"
+
+
+def test_a_proposal_lies_above_the_slowest_success_of_every_environment():
+    rng = random.Random(8)
+    for _ in range(100):
+        production_ms, staging_ms = [20] * 100 + draw_durations(rng, 30), draw_durations(rng, 5)
+        measured = [count(production_ms, [900_000]), count(staging_ms, environment="staging")]
+        slowest_ms = max(production_ms + staging_ms)
+        assert slowest_ms < propose(measured).timeout_ms <= max(2.1 * slowest_ms, 250)
+
+
+@pytest.mark.parametrize(
+    ("counted", "timeout_ms", "words"),
+    [
+        (count([20] * 100), 250, "No successful call took that long in Production. Not measured: Staging."),
+        (count([20] * 100, last_s=600), 250, "Less than a day was measured: 10 minutes in Production."),
+        (count([20] * 99), None, "Too few"),
+        (count([20] * 100, longest_open_ms=9_000), None, "responses that stay open"),
+        (count([20] * 100, is_older=True), None, "an older SDK"),
+        (count([20] * 100, is_older=True, untimed=100), None, "durations of these calls aren't known"),
+        (count([20] * 100 + [1_100], is_older=True, is_telemetry=True), 4_000, "No successful call"),
+        (count([20] * 100 + [31_000], is_older=True, is_telemetry=True), None, "no known duration"),
+    ],
+)
+def test_a_proposal_says_what_it_rests_on(counted, timeout_ms, words):
+    proposal = propose([counted])
+    assert proposal.timeout_ms == timeout_ms and words in proposal.reason
+
+
+def test_an_environment_with_its_own_value_does_not_raise_the_proposal():
+    stated = {"environments": [{"environment": "staging", "timeouts": {"total_ms": 9_000}}]}
+    proposal = propose([count([20] * 100), count([5_000], environment="staging")], stated)
+    assert (proposal.timeout_ms, "Staging" in proposal.reason) == (250, False)
 
 
 TOTAL = {"timeouts": {"total_ms": 1_000}}
@@ -68,9 +110,9 @@ SHARED = {"rate_limit": {"requests_per_minute": 900, "shared_by_instances": True
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
-        ({}, TOTAL, "A first total timeout. In the last 7 days in Production, 10 % of 10 calls took longer than 1 s."),
-        ({}, {"operations": [{"operation": "pay"} | TOTAL]}, "for pay. In the last 7 days in Production, at most 10 %"),
-        ({}, TOTAL | {"operations": [{"operation": "pay"}]}, "at most 10 %"),
+        ({}, TOTAL, "A first total timeout. In the last 7 days in Production, 1 of 10 successful calls took longer"),
+        ({}, {"operations": [{"operation": "pay"} | TOTAL]}, "for pay. In the last 7 days in Production, at most 1 of"),
+        ({}, TOTAL | {"operations": [{"operation": "pay"}]}, "at most 1 of"),
         ({}, TOTAL, "A slower call will end with the client's timeout error."),
         (TOTAL, {}, "none of 10 calls hit a timeout"),
         ({"timeouts": {"read_ms": 30_000}}, {}, "had an attempt that took longer than 5 s"),
@@ -105,4 +147,11 @@ def test_an_environment_that_keeps_its_value_has_no_effect():
     ],
 )
 def test_a_proposal_fits_the_stated_values(stated, name, proposed_ms):
-    assert fit_timeout_ms(Policy.model_validate(stated), name, count([200] * 100).summarize_successes()) == proposed_ms
+    proposal = propose([count([300] * 100)], stated, ("retry" if "attempt" in name else "timeouts", name))
+    assert (proposal and proposal.timeout_ms) == proposed_ms
+
+
+def test_sentences_use_what_newer_sdks_report():
+    assert "none of 10 calls succeeded only" in describe(RETRIES, {}, count([40] * 10, rescued=0))[0]
+    assert "the service's own timeout was 300 ms" in describe(TOTAL, {}, count([40], own_timeout_ms=300))[0]
+    assert "may have stopped timing at the headers" in describe({}, TOTAL, count([40], is_older=True))[0]
