@@ -26,6 +26,7 @@ from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.formats import importers
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team
+from registry.models.checks import SLUG
 from registry.services.authoring import integrations, providers, starting
 from registry.support.errors import Invalid
 from registry.support.names import derive_slug
@@ -61,6 +62,9 @@ class NewIntegrationForm(forms.Form):
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
     name = _build_text_field("Name", placeholder="Made from the two systems")
     slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
+    contract = forms.RegexField(
+        SLUG, max_length=100, required=False, label="Contract", help_text="The name that the service uses."
+    )
     project = _build_text_field("Project")
     copy = _build_text_field("Integration to copy", placeholder="Its slug", **{"data-ticks": "start-copy"})
 
@@ -83,7 +87,8 @@ def new(request: PageRequest) -> HttpResponse:
     permissions.require_creator(get_user(request))
     if request.method != "POST":
         copy = request.GET.get("copy", "")
-        initial = {"copy": copy, "start": "copy" if copy else "rest", "provider": request.GET.get("provider", "")}
+        initial = {"copy": copy, "start": "copy" if copy else "rest"}
+        initial |= {name: request.GET.get(name, "") for name in ("consumer", "provider", "slug", "contract")}
         return _render_page(request, NewIntegrationForm(initial=initial))
     if imports.PasteForm.read(request)["text"].strip() or has_upload(request):
         return bring_file(request)
@@ -120,7 +125,7 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
     if additions:
         messages.info(request, f"Added to the catalog: {join_words(additions)}.")
     is_servable = answers["address"] and answers["criticality"] and answers["start"] in ("rest", "grpc", "files")
-    if is_servable and Organisation.load_review_mode() == ReviewMode.ALONE:
+    if is_servable and not answers["contract"] and Organisation.load_review_mode() == ReviewMode.ALONE:
         return redirect(reverse("design", args=[integration.slug], query={"submit": "1"}))
     return redirect("design", integration.slug)
 
@@ -147,6 +152,7 @@ def _create_from_template(
         consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
         provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
         known=known,
+        contract_name=answers["contract"],
         by=by,
     )
 

@@ -7,7 +7,7 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 from django.utils import timezone
 
-from console.catalog import appearances, neighborhoods
+from console.catalog import appearances, neighborhoods, unmatched_calls
 from console.change_sets import provider_apis
 from console.current_user import get_user
 from console.lists import list_pages
@@ -81,6 +81,9 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
         "may_manage": may_manage,
         "may_add": may_manage or permissions.may_add_system(by),
     }
+    if catalog_system:
+        context |= unmatched_calls.build_context(catalog_system)
+        context["may_start"] = context.get("unmatched_calls") and permissions.may_edit(by)
     return render(request, "console/catalog/system.html", context)
 
 

@@ -43,6 +43,7 @@ def start(
     consumer: Side,
     provider: Side,
     known: KnownParts | None = None,
+    contract_name: str = "",
     by: Person,
 ) -> tuple[Integration, list[str]]:
     """Create an integration. Return it, and what was added to the catalog. Name and slug follow from the systems.
@@ -82,6 +83,8 @@ def start(
     document["overview"] = document.get("overview", {}) | overview
     if known:
         known.fill(document)
+    if contract_name and document.get("contracts"):
+        document["contracts"][0]["name"] = contract_name
     return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions
 
 
