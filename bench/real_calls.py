@@ -1,13 +1,13 @@
-"""Compares a report and a review with and without the week's counts of calls."""
+"""Compares a report and a review with those of release 0.7.0, which counts no whole calls."""
 
 import argparse
 from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import measure_in_turns, start_visitor
+from bench.pages.visitors import RELEASE_0_7, extract_commit, measure_in_turns, start_visitor
 
-GOAL = 1.1
+GOAL = 1.2
 TASKS = {"a review with fewer retries": "review", "one report": "1", "100 reports at once": "100"}
 SUBMIT = """
 from registry.demo.traffic import load_past_traffic
@@ -21,13 +21,14 @@ draft.document["contracts"][0]["policy"]["retry"]["max_retries"] = 1
 draft = revisions.save(draft, draft.document, by=ann, if_match=draft.etag)
 submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Fewer", justifications={}, justification="Agreed")
 """
-SWITCH_OFF = r"""
-import re
-from registry.delivery import totals
-from registry.services import real_calls
-real_calls.list_effects = lambda *records: []
-totals._ADD_TO_TOTAL_AND_DAY, count = re.subn(r"(?s), days AS \(.*\n    \)", "", totals._ADD_TO_TOTAL_AND_DAY)
-assert count == 1
+OLD_COUNTERS = """
+def build_newer_fields(calls):
+    return {}
+"""
+NEW_COUNTERS = """
+from registry.delivery.reports import WholeCalls
+def build_newer_fields(calls):
+    return {"whole_calls": WholeCalls(successes=[calls, *[0] * 12], failures=[0] * 13, slowest_success_ms=4)}
 """
 MEASURE = """
 import logging, os, sys
@@ -43,7 +44,7 @@ client = Client(headers={"Host": "127.0.0.1"})
 client.force_login(Person.objects.get(username="cora"))
 read_clock, started_at = make_clock(connection), timezone.now()
 for calls, task in enumerate(sys.stdin, 1):
-    counters = {"payments-api": Counters(calls=calls, latency=(calls, *[0] * 13))}
+    counters = {"payments-api": Counters(calls=calls, latency=(calls, *[0] * 13), **build_newer_fields(calls))}
     facts = ("bench", frozenset(), started_at, {"orders-to-payments": IntegrationReport(1, counters=counters)})
     before = read_clock()
     if task.strip() == "review":
@@ -61,7 +62,10 @@ def compare(rounds: int) -> dict[str, float]:
     with deploy() as site:
         site.fill()
         site.run("manage.py", "shell", "--no-imports", "-c", SUBMIT)
-        with start_visitor(site, SWITCH_OFF + MEASURE) as plain, start_visitor(site, MEASURE) as counting:
+        with (
+            start_visitor(site, OLD_COUNTERS + MEASURE, extract_commit(site, RELEASE_0_7)) as plain,
+            start_visitor(site, NEW_COUNTERS + MEASURE) as counting,
+        ):
             return {name: measure_in_turns((plain, task), (counting, task), rounds)[1] for name, task in TASKS.items()}
 
 
@@ -75,7 +79,7 @@ def main() -> None:
     text = f"""## The week's counts of calls
 
 `python -m bench.real_calls`, {datetime.now(UTC):%F}, on {machine.describe()}. Processor time of Python and PostgreSQL \
-as a multiple of that without the counts; medians of {options.rounds} rounds in turns. Reports are stored without HTTP.
+as a multiple of that of release 0.7.0; medians of {options.rounds} rounds in turns. Reports are stored without HTTP.
 
 | work | ratio |
 |---|---:|

@@ -1,15 +1,12 @@
 """python -m bench.releasing: what a promotion and an override cost, beside an earlier commit on the same database."""
 
 import argparse
-import subprocess
 from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import measure_in_turns, start_visitor
-from server.places import PROJECT
+from bench.pages.visitors import RELEASE_0_7, extract_commit, measure_in_turns, start_visitor
 
-RELEASE_0_7 = "db38265"
 GOAL = 1.2
 STEPS = """
 import sys, time
@@ -35,9 +32,7 @@ for step in sys.stdin:
 def compare(commit: str, rounds: int) -> list[float]:
     with deploy() as site:
         site.fill()
-        packed = subprocess.check_output(["git", "archive", "--prefix=old/", commit], cwd=PROJECT)
-        subprocess.run(["tar", "-x", "-C", site.home], input=packed, check=True)
-        with start_visitor(site, STEPS, site.home / "old") as old, start_visitor(site, STEPS) as new:
+        with start_visitor(site, STEPS, extract_commit(site, commit)) as old, start_visitor(site, STEPS) as new:
             return [measure_in_turns((old, step), (new, step), rounds)[1] for step in ("promotion", "override")]
 
 

@@ -3,7 +3,6 @@
 import argparse
 import os
 import signal
-import subprocess
 import sys
 import threading
 import time
@@ -29,9 +28,9 @@ from bench.deployment import (
     end,
     wait_for,
 )
+from bench.pages.visitors import extract_commit
 from server.launching.ports import find_free_port
 from server.launching.processes import spawn
-from server.places import PROJECT
 
 RELEASED = "932f9f5"
 """The commit of version 0.1.0."""
@@ -157,10 +156,7 @@ def main() -> int:
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     with deploy() as site:
-        old = site.home / "old"
-        packed = subprocess.check_output(["git", "archive", "--prefix=old/", options.commit], cwd=PROJECT)
-        subprocess.run(["tar", "x"], input=packed, cwd=site.home, check=True)
-        load = upgrade(site, old)
+        load = upgrade(site, extract_commit(site, options.commit))
         errors = site.errors()
     problems = Counter(f"{phase}: {problem}" for phase, _, problem in load.results if problem)
     rows = "\n".join(load.rows())

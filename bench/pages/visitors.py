@@ -12,6 +12,7 @@ from tempfile import mkdtemp
 from bench.deployment import Deployment, deploy
 from server.places import PROJECT
 
+RELEASE_0_7 = "db38265"
 WARM_UP_ROUNDS = 5
 Visit = Callable[[str], float]
 
@@ -31,6 +32,13 @@ def start_visitor(site: Deployment, script: str, code: Path = PROJECT) -> Iterat
             return float(process.stdout.readline())
 
         yield visit
+
+
+def extract_commit(site: Deployment, commit: str) -> Path:
+    """Return a folder with the code of an earlier commit, which runs on today's tables."""
+    packed = subprocess.check_output(["git", "archive", "--prefix=old/", commit], cwd=PROJECT)
+    subprocess.run(["tar", "x"], input=packed, cwd=site.home, check=True)
+    return site.home / "old"
 
 
 def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds: int) -> tuple[float, float]:
