@@ -5,7 +5,7 @@ from django.db import migrations, models
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("registry", "0126_release_plans"),
+        ("registry", "0127_defaults_of_0_6"),
     ]
 
     operations = [
