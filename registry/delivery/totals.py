@@ -91,7 +91,7 @@ def add(
     parameters = build_parameters(additions, ("integration_id", "environment_id", "contract"), now, interval_s)
     cursor.execute(_ADD_TO_MINUTE, parameters)
     cursor.execute(_ADD_TO_TOTAL_AND_DAY, parameters)
-    return additions.keys() - cursor.fetchall()
+    return set(additions).difference(cursor.fetchall())
 
 
 def build_parameters(

@@ -22,7 +22,7 @@ def build_document(design, version):
 
 
 def build_patch(values_by_contract):
-    contracts = {}
+    contracts: dict[str, dict[str, dict[str, object]]] = {}
     for name, values in values_by_contract.items():
         parts = contracts[name] = {}
         if "retries" in values:

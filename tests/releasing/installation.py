@@ -5,6 +5,7 @@ import re
 from collections import Counter
 from datetime import timedelta
 from itertools import pairwise
+from typing import Any
 from urllib.parse import urlencode
 
 from django.test import Client
@@ -57,8 +58,9 @@ class Installation:
         }
         self.versions = ["1.0"]
         self.processes = dict.fromkeys(ENVIRONMENTS, (self.start, list(FIRST_DESIGN)))
-        self.calls = Counter()
-        self.plan = self.page = None
+        self.calls: Counter[str] = Counter()
+        self.plan: Any = None
+        self.page: str | None = None
         self.prefers_pages = False
         self.wait("local", 0)
 
@@ -134,7 +136,7 @@ class Installation:
             assert self.open("zoe", "review/sign/approver")(password="zoe").status_code == 302
         else:
             self.sign(review, "approver")
-        self.versions.append(Integration.objects.get().in_force.version)
+        self.versions.append(Integration.objects.get().revisions.latest("number").version)
 
     def open_release(self, environment, version, by):
         return self.open(by, "live/release", environment=environment, version=self.versions[version])

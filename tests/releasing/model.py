@@ -4,6 +4,7 @@ A design is {contract: {"retries": …, "total_ms": …}}, a version its index i
 """
 
 from dataclasses import dataclass, field
+from typing import Any
 
 ENVIRONMENTS = ("local", "staging", "production")
 """The first is served on approval, and each other by promotion from the one before it."""
@@ -24,9 +25,9 @@ class Work:
     owner: str
     begun_s: int
     due_s: int
-    version: int | None = None
-    values: dict = field(default_factory=dict)
-    confirmed: set = field(default_factory=set)
+    version: int = 0
+    values: dict[str, Any] = field(default_factory=dict)
+    confirmed: set[str] = field(default_factory=set)
 
 
 @dataclass
@@ -36,22 +37,22 @@ class Environment:
     override: Work | None = None
     rollout: Work | None = None
     schedule: Work | None = None
-    called: set = field(default_factory=set)
-    ever_served: set = field(default_factory=lambda: {0})
-    withdrawn_s: dict = field(default_factory=dict)
-    reinstated: set = field(default_factory=set)
-    suspect: tuple | None = None
+    called: set[str] = field(default_factory=set)
+    ever_served: set[int] = field(default_factory=lambda: {0})
+    withdrawn_s: dict[int, int] = field(default_factory=dict)
+    reinstated: set[int] = field(default_factory=set)
+    suspect: tuple[int, int] | None = None
     """When a newer version went live, and the version before it."""
     blocked_until_s: float = -1e9
-    alerts_s: list = field(default_factory=list)
+    alerts_s: list[int] = field(default_factory=list)
 
 
 @dataclass
 class Outcome:
-    ended: set = field(default_factory=set)
+    ended: set[tuple[str, str, str]] = field(default_factory=set)
     """The kind, the environment and the owner of what the step ends besides its own subject."""
-    lost: set = field(default_factory=set)
-    undone: set = field(default_factory=set)
+    lost: set[str] = field(default_factory=set)
+    undone: set[tuple[str, int]] = field(default_factory=set)
 
 
 def flatten(design):
@@ -288,9 +289,10 @@ class Model:
         for place in places:
             if place.override and place.override.due_s <= self.now_s:
                 self.end_override(place, None)
-        scheduled = [place for place in places if place.schedule and place.schedule.due_s <= self.now_s]
-        for place in sorted(scheduled, key=lambda place: (place.schedule.due_s, place.schedule.begun_s)):
-            self.run_schedule(place)
+        scheduled = [(place.schedule.due_s, place.schedule.begun_s, place) for place in places if place.schedule]
+        for due_s, _, place in sorted(scheduled):
+            if due_s <= self.now_s:
+                self.run_schedule(place)
         for place in places:
             if place.rollout:
                 self.watch_rollout(place)

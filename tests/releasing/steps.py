@@ -28,7 +28,7 @@ def change_design(design, random):
 
 def choose_step(model, random):
     """Return the action, the environment and the arguments."""
-    weighted = [(5, "wait", "local", {"minutes": random.choice((4, 6, 16, 28, 61))})]
+    weighted = [(5.0, "wait", "local", {"minutes": random.choice((4, 6, 16, 28, 61))})]
     weighted.append((1, "leave", "local", {"by": APPROVERS[1]}))
     if not model.is_retired:
         base = model.designs[random.choice((-1, model.environments["local"].version))]

@@ -4,6 +4,7 @@ import json
 from datetime import UTC, datetime, timedelta
 from functools import cache
 from random import Random
+from typing import Any
 
 import pytest
 
@@ -79,7 +80,7 @@ def build_environment(model, name, revisions):
 def plan_step(model, action, name, arguments):
     revisions = [build_revision(*numbered) for numbered in enumerate(model.designs)]
     environments = {key: build_environment(model, other, revisions) for key, other in enumerate(ENVIRONMENTS, 1)}
-    fields = {"canaries": Canaries(["orders-1"], 2, "", RolloutOptions())}
+    fields: dict[str, Any] = {"canaries": Canaries(["orders-1"], 2, "", RolloutOptions())}
     if "version" in arguments:
         fields["revision"] = revisions[arguments["version"]]
     if action == "approve":

@@ -22,7 +22,7 @@ def report(catalog: Catalog, state: BreakerState, instance: str = "one", **count
     reported = IntegrationReport(
         release=1,
         breakers={name: Breaker(state, now) for name in ("payments-api", "invented")},
-        counters={"payments-api": Counters(**counted, latency=latency)},
+        counters={"payments-api": Counters(**counted, latency=latency, whole_calls=None)},
     )
     instances.report(
         system=catalog.systems["order-service"],

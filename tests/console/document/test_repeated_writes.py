@@ -1,6 +1,7 @@
 """After edits in any order, the signer's sentence equals what a provider receives from a real SDK."""
 
 import re
+from functools import partial
 from random import Random
 
 import pytest
@@ -123,9 +124,8 @@ def test_no_takes_back_what_yes_allowed(draft, ann, paul, provider, is_suggested
 def test_the_sentence_holds_after_each_edit(draft, ann, paul, provider, seed):
     author, random = Author(ann, paul), Random(seed)
     for _ in range(10):
-        choice = (author.choose, random.choice((NO, NATURE, HEADER)), random.random() < 0.5)
-        write = random.choice(WRITES)
-        others = [(author.add, write), (author.allow, write), (author.set_retries, random.choice((1, 3)))]
-        edit, *arguments = random.choice([choice, choice, *others])
-        edit(*arguments)
+        choice = partial(author.choose, random.choice((NO, NATURE, HEADER)), random.random() < 0.5)
+        write, retries = random.choice(WRITES), random.choice((1, 3))
+        others = [partial(author.add, write), partial(author.allow, write), partial(author.set_retries, retries)]
+        random.choice([choice, choice, *others])()
         judge(author, provider)

@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import cached_property
 from typing import Any, Literal
 
-from registry.delivery.differences import SettingChange, compare_settings
+from registry.delivery.differences import Path, SettingChange, compare_settings
 from registry.delivery.document import compile_settings
 from registry.delivery.overrides import OverriddenRecord, apply_patch
 from registry.design.record import DesignRecord
@@ -104,8 +104,16 @@ class Plan:
         served = self._compile(build_overlay(before))
         old_design = compile_settings(before.revision.record, self.environment.slug)
         paths = {change.path for change in compare_settings(old_design, served)}
-        paths |= {change.path for change in compare_settings(self.designed_settings, self.settings) if self.overlay}
+        if self.overlay:
+            paths |= self.covered_paths
         return [change for change in compare_settings(served, self.designed_settings) if change.path in paths]
+
+    @cached_property
+    def covered_paths(self) -> set[Path]:
+        """The settings in which an override still hides the version's values afterwards."""
+        if self.after.patch is None:
+            return set()
+        return {change.path for change in compare_settings(self.designed_settings, self.settings)}
 
     @property
     def is_behind(self) -> bool:

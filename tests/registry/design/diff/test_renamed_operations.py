@@ -7,7 +7,7 @@ from registry.design.record.documents import parse
 from tests import landscape
 
 
-def build_side(name, other_name="read", max_retries=0):
+def build_side(name, other_name="read", *, max_retries=0):
     document = landscape.build_document()
     [contract] = document["contracts"]
     contract["operations"] = [

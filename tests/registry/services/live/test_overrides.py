@@ -47,7 +47,7 @@ def test_override_is_a_marked_release_with_patched_values(
         "id": override.pk,
         "reason": "The bank is down",
         "expires_at": override.expires_at.isoformat(timespec="microseconds"),
-        "afterwards": {"contracts": compile_settings(approved.in_force.record, "production")["contracts"]},
+        "afterwards": {"contracts": compile_settings(approved.revisions.get().record, "production")["contracts"]},
     }
     contract = body["contracts"]["payments-api"]
     assert contract["circuit_breaker"]["forced"] == "open"

@@ -134,7 +134,7 @@ def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet, ann, a
     document = json.loads(json.dumps(draft.document).replace("order-service", "shop"))
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Another consumer"))
-    fleet.new = Integration.objects.get().in_force
+    fleet.new = fleet.integration.revisions.latest("number")
     page = text(browse(fleet.by).get(reverse("release", args=[SLUG]), {"environment": "production"}))
     assert "No further release reaches orders-0, orders-1, orders-2 and orders-3." in page
     with pytest.raises(Conflict, match="removes a system"):
