@@ -7,6 +7,7 @@ import asyncio
 import threading
 from collections import defaultdict
 from contextvars import ContextVar
+from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 import aiohttp
@@ -17,7 +18,7 @@ from integration_registry.for_aiohttp import open_session
 from integration_registry.for_requests import LiveSession
 from sdk_contract.serving import Serving
 
-USER = ContextVar("user")
+USER: ContextVar[str] = ContextVar("user")
 OWN_TIMEOUT_S = 0.7
 STALL_S = 3.0
 TLS = httpx.create_ssl_context()
@@ -115,7 +116,7 @@ def send_with_aiohttp(integration, own, method, base_url, path):
 
     async def send():
         timeout = aiohttp.ClientTimeout(total=OWN_TIMEOUT_S if own == "timeout" else None)
-        options = {"base_url": base_url, "timeout": timeout, "middlewares": [add_user]}
+        options: dict[str, Any] = {"base_url": base_url, "timeout": timeout, "middlewares": [add_user]}
         session = open_session(integration, "api", **options) if integration else aiohttp.ClientSession(**options)
         async with session, session.request(method, path, max_redirects=20) as response:
             await response.read()

@@ -17,7 +17,7 @@ LIMIT_MS = 800
 LATE_S = 1.5
 RETRY = {"max_retries": 1, "delays_ms": [0], "retry_on_statuses": [429, 503]}
 NEVER = {"method": "POST", "path": "/refunds", "idempotent": False, "retry": RETRY}
-SETTINGS = {
+SETTINGS: dict[str, dict[str, object]] = {
     "nothing": {},
     "a short total": {"timeouts": {"total_ms": LIMIT_MS}},
     "a long total": {"timeouts": {"total_ms": 30_000}},

@@ -62,12 +62,12 @@ def grpc_provider():
     server.stop(0).wait()
 
 
-class UserInterceptor(grpc.UnaryUnaryClientInterceptor):
+class UserInterceptor(grpc.UnaryUnaryClientInterceptor):  # type: ignore[misc]
     def intercept_unary_unary(self, continuation, details, request):
         return continuation(details._replace(metadata=[*details.metadata, ("user", USER.get())]), request)
 
 
-class AsyncUserInterceptor(grpc.aio.UnaryUnaryClientInterceptor):
+class AsyncUserInterceptor(grpc.aio.UnaryUnaryClientInterceptor):  # type: ignore[misc]
     async def intercept_unary_unary(self, continuation, details, request):
         details.metadata.add("user", USER.get())
         return await continuation(details, request)
