@@ -13,6 +13,7 @@ FILE = Path(__file__).with_suffix(".json")
 LONG_S = 0.1
 """Tests that take at least this long are listed in the file."""
 USUAL_S = 0.04
+USUAL_S_BY_MARK = {"slow": 1.0, "programs": 8.0, "browser": 8.0, "faults": 8.0}
 recorded: dict[str, list[float]] = defaultdict(list)
 
 
@@ -29,12 +30,16 @@ def file_of(name):
     return name.partition("::")[0]
 
 
+def estimate_seconds(test):
+    return max((USUAL_S_BY_MARK.get(mark.name, USUAL_S) for mark in test.iter_markers()), default=USUAL_S)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     took = json.loads(FILE.read_text(encoding="utf-8"))
     by_file: dict[Path, float] = defaultdict(float)
     for item in items:
-        by_file[item.path] += took.get(function(item.nodeid), USUAL_S)
+        by_file[item.path] += took.get(function(item.nodeid)) or estimate_seconds(item)
     items.sort(key=lambda item: -by_file[item.path])
 
 
