@@ -24,6 +24,7 @@ final class AsyncCall<T> {
 
   private void attempt() {
     if (result.isDone()) {
+      call.progress.markCancelled();
       call.close();
       return;
     }
@@ -72,6 +73,9 @@ final class AsyncCall<T> {
   }
 
   private void fail(Throwable error) {
+    if (result.isDone()) {
+      call.progress.markCancelled();
+    }
     call.close();
     // The JDK's client hands its errors to exceptionally() and handle() in this wrapper.
     result.completeExceptionally(call.mode == Mode.FULL ? error : new CompletionException(error));

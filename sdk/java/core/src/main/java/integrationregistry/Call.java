@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,8 +34,10 @@ final class Call<T> implements AutoCloseable {
   final Mode mode;
   /** Whether the request may be sent more than once, so that its body must be kept. */
   final boolean mayResend;
-  /** Whether the response is handed over before its body, whose reader then counts the call. */
+  /** Whether the response is handed over before its body, whose reader then ends the call. */
   boolean isStreamed;
+  /** The body of the last response. Null if a transport delivers complete responses. */
+  BodyProgress body;
   /** Whether another client's transport may have followed a redirect in the last attempt. Null if the JDK's sends. */
   BooleanSupplier transportRedirectCheck;
 
@@ -85,6 +88,7 @@ final class Call<T> implements AutoCloseable {
     mayResend = contract.retry().maxRetries() > 0 || credentials != null || redirectMode != Redirects.RETURN;
     endpoint = base == null || credentials == null ? original.uri() : URI.create(base);
     progress = new CallProgress(contract, gate, Long.MAX_VALUE);
+    original.timeout().map(TimeUnit.NANOSECONDS::convert).ifPresent(progress::showOwnTimeout);
     Duration readTimeout = contract.timeouts().read();
     headersNanos = original.timeout()
         .filter(requestTimeout -> requestTimeout.compareTo(readTimeout) < 0)
@@ -97,7 +101,7 @@ final class Call<T> implements AutoCloseable {
     Tracing.addHeaders(name -> original.headers().firstValue(name).isPresent(), copy::setHeader, settings.tracing());
     addIdempotencyKey(original, copy);
     if (keepsBody) {
-      original.bodyPublisher().ifPresent(body -> copy.method(original.method(), RecordedBody.of(body)));
+      original.bodyPublisher().ifPresent(upload -> copy.method(original.method(), RecordedBody.of(upload)));
     }
     isRepeatable = Objects.requireNonNullElse(isIdempotentOperation, mayRepeat(original.method()));
     request = copy.build();
@@ -193,11 +197,14 @@ final class Call<T> implements AutoCloseable {
   /** Limits the body to the time of the attempt that has started. */
   private BodyHandler<T> limitBody(BodyHandler<T> handler) {
     long endsAt = progress.attemptStartedAt() + progress.attemptNanos();
+    BodyProgress attemptBody = progress.createBody(false);
+    body = attemptBody;
     return info -> {
       progress.receiveHeaders();
       boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
-      BodySubscriber<T> body = isSkipped ? BodySubscribers.replacing(null) : handler.apply(info);
-      return contract.timeouts().limitsBody() ? new BoundedBody<>(body, endsAt, Long.MAX_VALUE) : body;
+      BodySubscriber<T> subscriber =
+          isSkipped ? BodySubscribers.replacing(null) : new WatchedSubscriber<>(handler, info, attemptBody);
+      return contract.timeouts().limitsBody() ? new BoundedBody<>(subscriber, endsAt, Long.MAX_VALUE) : subscriber;
     };
   }
 
@@ -237,7 +244,11 @@ final class Call<T> implements AutoCloseable {
       error.initCause(failure);
     }
     if (error instanceof HttpTimeoutException) {
-      progress.endTimedOutAttempt(error instanceof TransportAttempt.OwnTimeoutException || isTimeoutCallers());
+      boolean isOwn = error instanceof TransportAttempt.OwnTimeoutException || isTimeoutCallers();
+      if (isOwn || isOwnConnectTimeout()) {
+        progress.markOwnTimeout();
+      }
+      progress.endTimedOutAttempt(isOwn);
     } else {
       progress.endAttempt(true, false);
     }
@@ -260,7 +271,8 @@ final class Call<T> implements AutoCloseable {
 
   @Override
   public void close() {
-    if (isStreamed && progress.isDone() && response != null) {
+    if (body != null && progress.isDone() && response != null) {
+      progress.handOver(body);
       return;
     }
     progress.close();
@@ -273,7 +285,7 @@ final class Call<T> implements AutoCloseable {
   void abandon() {
     if (isStreamed) {
       discardResponse();
-      close();
+      body.end(null);
     }
   }
 
@@ -327,6 +339,12 @@ final class Call<T> implements AutoCloseable {
     return isShorter && !progress.hasHeaders() && measureAttemptNanos() >= headersNanos * 0.9;
   }
 
+  private boolean isOwnConnectTimeout() {
+    boolean isSigned =
+        transportRedirectCheck == null && client.connectTimeout().equals(Optional.of(contract.timeouts().connect()));
+    return isConnectTimeout(error) && !isSigned;
+  }
+
   /** A write that was redirected may have been carried out, whatever happens at the redirect's target. */
   private boolean mayBeRedirected() {
     if (redirects.hasFollowed()) {
@@ -349,9 +367,13 @@ final class Call<T> implements AutoCloseable {
     if (mayBeRedirected()) {
       return false;
     }
+    return failure instanceof ConnectException || isConnectTimeout(failure);
+  }
+
+  private boolean isConnectTimeout(IOException failure) {
     // The request's own timeout may also be reported as a connect timeout, and can race with sending.
     boolean isEarly = measureAttemptNanos() < Math.min(headersNanos, progress.attemptNanos()) * 0.9;
-    return failure instanceof ConnectException || (failure instanceof HttpConnectTimeoutException && isEarly);
+    return failure instanceof HttpConnectTimeoutException && isEarly;
   }
 
   private long measureAttemptNanos() {

@@ -29,6 +29,7 @@ final class CallProgress {
 
   private final Contract contract;
   private final Gate gate;
+  private final CallCounts counts;
   private final long startedAt = System.nanoTime();
   private long deadline;
   private boolean isDeadlineCallers;
@@ -51,11 +52,19 @@ final class CallProgress {
   private int retries;
   private boolean isDone;
   private boolean hasFailed;
+  private boolean wasRetried;
+  private boolean isCancelled;
+  private boolean lacksAddress;
+  /** The caller's own timeout, or 0 if it has none or its library hides it. */
+  private long shownTimeoutNanos;
+  /** The caller's own timeout if it ended the last attempt, or else 0. */
+  private long ownTimeoutNanos;
 
   /** The caller's own timeout can shorten the total time. */
   CallProgress(Contract contract, Gate gate, long callerNanos) {
     this.contract = contract;
     this.gate = gate;
+    counts = gate.selectCounts();
     deadline = startedAt + Math.min(callerNanos, contract.timeouts().total().toNanos());
     isDeadlineCallers = callerNanos < contract.timeouts().total().toNanos();
   }
@@ -66,6 +75,28 @@ final class CallProgress {
       deadline = callersDeadline;
       isDeadlineCallers = true;
     }
+  }
+
+  /** Notes the caller's own timeout. One that is longer than any signed one can be stands for none. */
+  void showOwnTimeout(long nanos) {
+    shownTimeoutNanos = nanos > TimeUnit.DAYS.toNanos(1) ? 0 : Math.max(0, nanos);
+  }
+
+  /** Notes that a timeout of the caller or its transport has ended the attempt. */
+  void markOwnTimeout() {
+    ownTimeoutNanos = identifyTimeout(shownTimeoutNanos, System.nanoTime() - attemptStartedAt);
+  }
+
+  /** The same if the time that the caller gave the whole call is over. */
+  void checkOwnDeadline() {
+    if (isDeadlineCallers && deadline - System.nanoTime() <= SLACK_NANOS) {
+      ownTimeoutNanos = Math.max(1, shownTimeoutNanos);
+    }
+  }
+
+  /** Returns the timeout that the library shows, unless the wait was too short for it. */
+  static long identifyTimeout(long shownNanos, long waitedNanos) {
+    return shownNanos > 0 && waitedNanos >= shownNanos * 0.9 ? shownNanos : waitedNanos;
   }
 
   boolean isDone() {
@@ -113,12 +144,13 @@ final class CallProgress {
       }
       leaveQueue();
       if (attempts == 0) {
-        gate.countRejection();
+        counts.countRejection();
         throw e;
       }
       isDone = true;
     }
     if (permit != null) {
+      counts.countAttempt(attempts > 0);
       leaveQueue();
     }
     return permit != null;
@@ -151,6 +183,8 @@ final class CallProgress {
 
   void startAttempt() {
     attempts++;
+    wasRetried = retries > 0;
+    ownTimeoutNanos = 0;
     hasHeaders = false;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
@@ -191,6 +225,9 @@ final class CallProgress {
   }
 
   private void excuseAttempt(Gate.Excuse excuse) {
+    if (excuse != Gate.Excuse.CANCELLED) {
+      counts.countTimeout();
+    }
     gate.cancel(permit, excuse, attemptStartedAt);
     permit = null;
     hasFailed = true;
@@ -205,7 +242,13 @@ final class CallProgress {
   }
 
   void endAttempt(boolean failed, boolean timedOut) {
-    gate.leave(permit, failed, timedOut, System.nanoTime() - attemptStartedAt);
+    if (failed) {
+      counts.countFailedAttempt();
+    }
+    if (timedOut) {
+      counts.countTimeout();
+    }
+    gate.leave(permit, failed, System.nanoTime() - attemptStartedAt);
     permit = null;
     hasFailed = failed;
   }
@@ -243,30 +286,51 @@ final class CallProgress {
     hasFailed = true;
   }
 
-  void markBodyFailed(Throwable error) {
-    hasFailed = true;
-    if (error instanceof HttpTimeoutException) {
-      gate.countTimeout();
-    }
+  void markCancelled() {
+    isCancelled = true;
+  }
+
+  void markAddressMissing() {
+    lacksAddress = true;
+  }
+
+  BodyProgress createBody(boolean isInMetrics) {
+    return new BodyProgress(counts, startedAt, isInMetrics);
   }
 
   void finish() {
     isDone = true;
   }
 
+  /** Counts a call that ends with a response, whose body may still be on its way. */
+  void handOver(BodyProgress body) {
+    counts.shownTimeoutNanos = shownTimeoutNanos;
+    body.handOver(hasFailed, wasRetried, shownTimeoutNanos);
+    counts.openBodies.trim();
+  }
+
   /** Counts the call, unless it was cancelled before any attempt had failed. */
   void close() {
     leaveQueue();
-    boolean hasFailedSoFar = hasFailed;
+    counts.shownTimeoutNanos = shownTimeoutNanos;
+    boolean hasFailedSoFar = hasFailed || (lacksAddress && permit != null && !isCancelled);
     // The timeouts of Reactor, of a future and of an executor all arrive as cancellations.
     boolean hasTimedOut = permit != null && hasHadFairTime();
+    if (hasTimedOut && isCancelled) {
+      markOwnTimeout();
+    }
     if (hasTimedOut) {
       endAttempt(true, true);
     } else if (permit != null) {
       excuseAttempt(Gate.Excuse.CANCELLED);
     }
     if (isDone || hasTimedOut || hasFailedSoFar) {
-      gate.countCall(hasFailed, System.nanoTime() - startedAt);
+      counts.countEndedCall(hasFailed, wasRetried, System.nanoTime() - startedAt);
+    } else if (isCancelled) {
+      counts.countCancellation();
+    }
+    if (ownTimeoutNanos > 0) {
+      counts.countOwnTimeout(ownTimeoutNanos);
     }
   }
 

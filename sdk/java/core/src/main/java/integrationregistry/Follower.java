@@ -32,6 +32,8 @@ final class Follower {
   final CountDownLatch ready = new CountDownLatch(1);
   /** The registry only accepts reports about integrations that it serves to the token. */
   volatile boolean isServed;
+  /** Whether the registry has ever answered that it serves nothing of this name. */
+  volatile boolean wasUnknown;
 
   private final Remote remote;
   private final Options options;
@@ -82,6 +84,10 @@ final class Follower {
       backoff.reset();
       schedule.runWithin(Backoff.pickBetween(MIN_POLL_MS, MAX_POLL_MS));
     } catch (IOException | RuntimeException e) {
+      if (!wasUnknown && e instanceof StatusException refusal && refusal.status == 404) {
+        wasUnknown = true;
+        integration.reportSoon.run();
+      }
       fail(e);
     }
     if (integration.hasSettings() || integration.mode() == Mode.SIGNED) {

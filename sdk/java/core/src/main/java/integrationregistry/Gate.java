@@ -9,7 +9,6 @@ import java.util.OptionalLong;
 
 /** The state of one contract between calls: its circuit breaker, rate limits and counters. */
 final class Gate {
-  static final int[] LATENCY_BUCKETS_MS = {5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000};
   private static final Duration BUDGET_WINDOW = Duration.ofSeconds(10);
 
   /** A permit for one attempt, or the time to wait before asking again. */
@@ -21,11 +20,15 @@ final class Gate {
   final String contract;
   final WaitQueue queue = new WaitQueue(this);
   final RetryDetector retryDetector = new RetryDetector();
+  final CallCounts servedCounts = new CallCounts();
+  /** The calls in the mode signed before this process had any settings for the contract. */
+  final CallCounts unservedCounts = new CallCounts();
+  volatile boolean isUnserved;
+
   private final LiveBreaker breaker;
   private final Trials trials = new Trials();
   private final ShortAttempts shortAttempts;
   private final Map<Duration, SlidingWindow> windows = new HashMap<>();
-  private final long[] buckets = new long[LATENCY_BUCKETS_MS.length + 1];
   private final Share share = new Share();
   private final SlidingWindow budgetCalls = new SlidingWindow(BUDGET_WINDOW);
   private final SlidingWindow budgetRetries = new SlidingWindow(BUDGET_WINDOW);
@@ -37,14 +40,6 @@ final class Gate {
   private boolean hasTimeouts;
   private int maxConcurrentCalls;
   private int openAttempts;
-  private double sumMs;
-  private long calls;
-  private long failures;
-  private long attempts;
-  private long failedAttempts;
-  private long retries;
-  private long rejected;
-  private long timeouts;
 
   Gate(String contract, LiveBreaker breaker, Runnable reportSoon) {
     this.reportSoon = reportSoon;
@@ -141,8 +136,6 @@ final class Gate {
       budgetCalls.add(now);
     }
     openAttempts++;
-    attempts++;
-    retries += isRetry ? 1 : 0;
   }
 
   /** Returns whether a new call belongs behind those that wait. */
@@ -185,7 +178,7 @@ final class Gate {
     share.accept(answer);
   }
 
-  synchronized void leave(LiveBreaker.Status permit, boolean failed, boolean timedOut, long nanos) {
+  synchronized void leave(LiveBreaker.Status permit, boolean failed, long nanos) {
     openAttempts--;
     boolean wasTrial = breaker.isTrial(permit);
     breaker.record(permit, failed, nanos);
@@ -193,8 +186,6 @@ final class Gate {
       trials.finish();
     }
     shortAttempts.reset();
-    failedAttempts += failed ? 1 : 0;
-    timeouts += timedOut ? 1 : 0;
   }
 
   /** Gives back the permit of an attempt that says nothing about the provider. */
@@ -202,9 +193,6 @@ final class Gate {
     long now = System.nanoTime();
     boolean isCancelled = excuse == Excuse.CANCELLED;
     openAttempts--;
-    if (!isCancelled) {
-      timeouts++;
-    }
     if (breaker.isTrial(permit)) {
       trials.abandon(startedAt, isCancelled, breaker.openSeconds(), now);
     }
@@ -218,48 +206,27 @@ final class Gate {
     return shortAttempts.report(System.nanoTime());
   }
 
-  synchronized void countTimeout() {
-    timeouts++;
-  }
-
-  synchronized void countRejection() {
-    rejected++;
-  }
-
-  /** Counts a call with the outcome that its caller got. */
-  synchronized void countCall(boolean failed, long nanos) {
-    calls++;
-    failures += failed ? 1 : 0;
-    double ms = nanos / 1e6;
-    int bucket = 0;
-    while (bucket < LATENCY_BUCKETS_MS.length && ms > LATENCY_BUCKETS_MS[bucket]) {
-      bucket++;
-    }
-    buckets[bucket]++;
-    sumMs += ms;
-  }
-
   synchronized LiveBreaker.Status breakerStatus() {
     return breaker.status();
   }
 
-  synchronized Integration.Counters counters() {
-    return new Integration.Counters(calls, failures, retries, rejected, timeouts);
+  /** Returns where a call that starts now is counted. */
+  CallCounts selectCounts() {
+    return isUnserved ? unservedCounts : servedCounts;
   }
 
-  synchronized Integration.Attempts attempts() {
-    return new Integration.Attempts(attempts, failedAttempts);
+  Integration.Counters counters() {
+    return sumCounts().counters();
   }
 
-  synchronized Map<String, Object> report(Reporter.OptionalFields fields) {
-    var report = new HashMap<String, Object>(
-        Map.of("calls", calls, "failures", failures, "retries", retries, "rejected", rejected, "timeouts", timeouts));
-    if (fields.attempts()) {
-      report.putAll(Map.of("attempts", attempts, "failed_attempts", failedAttempts));
-    }
-    if (fields.latency()) {
-      report.put("latency", Map.of("buckets", buckets.clone(), "sum_ms", Math.round(sumMs)));
-    }
-    return report;
+  Integration.Attempts attempts() {
+    return sumCounts().attempts();
+  }
+
+  CallCounts sumCounts() {
+    var sum = new CallCounts();
+    servedCounts.addTo(sum);
+    unservedCounts.addTo(sum);
+    return sum;
   }
 }

@@ -56,6 +56,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     isRepeatable = operation.map(Contract.Operation::idempotent).orElse(hasKey || common.isDeclaredIdempotent());
     long callerNanos = Math.min(computeNanosLeft(options.getDeadline()), computeNanosLeft(context.getDeadline()));
     progress = new CallProgress(contract, gate, callerNanos);
+    progress.showOwnTimeout(callerNanos);
   }
 
   @Override
@@ -159,6 +160,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     ErrorAction action = GrpcCodes.findAction(contract, code);
     boolean hasFailed = GrpcCodes.toStatus(code) >= 500 || action == ErrorAction.FAIL_FAST;
     if (code == Status.Code.DEADLINE_EXCEEDED) {
+      progress.checkOwnDeadline();
       progress.endTimedOutAttempt(false);
     } else {
       progress.endAttempt(hasFailed, false);
@@ -210,6 +212,9 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     demand.complete(null);
     if (isClosed) {
       return;
+    }
+    if (status.getCode() == Status.Code.CANCELLED) {
+      progress.markCancelled();
     }
     close();
     if (attempt != null) {

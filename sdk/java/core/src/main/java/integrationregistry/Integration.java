@@ -5,12 +5,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.net.http.HttpClient;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,7 +29,7 @@ public final class Integration {
   private static final int MAX_RESOLVED_ATTEMPTS = 10_000;
   /** The registry refuses a whole report that has more contracts, or a name of another form. */
   private static final int MAX_REPORTED_CONTRACTS = 50;
-  private static final Pattern REPORTABLE_NAME = Pattern.compile("(?! )(?:[^\\p{C}\\p{Z}]| ){1,100}(?<! )");
+  static final Pattern REPORTABLE_NAME = Pattern.compile("(?! )(?:[^\\p{C}\\p{Z}]| ){1,100}(?<! )");
 
   /** A release that this process doesn't use, and why. */
   public record Refusal(long release, String reason) {}
@@ -50,6 +52,8 @@ public final class Integration {
   private final Executor notifier;
   private final UsedContracts usedContracts;
   private final Map<String, Gate> gates = new LinkedHashMap<>();
+  /** The contracts that this process has ever had settings for. */
+  private final Set<String> knownContracts = new HashSet<>();
   private final Map<String, LiveHttpClient> clients = new ConcurrentHashMap<>();
   private final Map<String, Settings> blankSettings = new ConcurrentHashMap<>();
   private final List<BiConsumer<Settings, Settings>> listeners = new CopyOnWriteArrayList<>();
@@ -119,7 +123,7 @@ public final class Integration {
       return current;
     } catch (NoSettingsException e) {
       if (current.release() > 0) {
-        gate(contract).countCall(true, 0);
+        gate(contract).selectCounts().countEndedCall(true, false, 0);
       }
       throw e;
     }
@@ -181,7 +185,8 @@ public final class Integration {
 
   synchronized void apply(Settings next) {
     Settings previous = settings;
-    gates.forEach((contract, gate) -> gate.configure(findContract(next, contract)));
+    knownContracts.addAll(next.contracts().keySet());
+    gates.values().forEach(gate -> configure(gate, next));
     settings = next;
     appliedAt = Instant.now();
     reportSoon.run();
@@ -194,6 +199,11 @@ public final class Integration {
         }
       });
     }
+  }
+
+  private void configure(Gate gate, Settings source) {
+    gate.configure(findContract(source, gate.contract));
+    gate.isUnserved = mode == Mode.SIGNED && !knownContracts.contains(gate.contract);
   }
 
   void setRefusal(Refusal next) {
@@ -224,7 +234,7 @@ public final class Integration {
         if (fields.callerTimeouts()) {
           gate.reportCallerTimeoutMs().ifPresent(ms -> breaker.put("caller_timeout_ms", ms));
         }
-        counters.putPOJO(contract, gate.report(fields));
+        counters.putPOJO(contract, selectReported(gate, fields).report(fields, isLast));
         if (gate.hasSharedLimits()) {
           ObjectNode shares = report.has("shares") ? (ObjectNode) report.get("shares") : report.putObject("shares");
           shares.putPOJO(contract, gate.reportShare(isLast));
@@ -232,12 +242,21 @@ public final class Integration {
       }
     });
     gates.forEach((contract, gate) -> {
-      boolean isLost = settings.release() > 0 && !counters.has(contract) && gate.counters().calls() > 0;
+      boolean isLost = settings.release() > 0 && !counters.has(contract) && selectReported(gate, fields).hasCalls();
       if (isLost && counters.size() < MAX_REPORTED_CONTRACTS && REPORTABLE_NAME.matcher(contract).matches()) {
-        counters.putPOJO(contract, gate.report(fields));
+        counters.putPOJO(contract, selectReported(gate, fields).report(fields, isLast));
       }
     });
     return report;
+  }
+
+  private static CallCounts selectReported(Gate gate, Reporter.OptionalFields fields) {
+    return fields.mergesUnserved() ? gate.sumCounts() : gate.servedCounts;
+  }
+
+  /** Returns the gates that have counted calls without settings. */
+  synchronized List<Gate> listUnserved() {
+    return gates.values().stream().filter(gate -> gate.unservedCounts.hasCalls()).toList();
   }
 
   /** Uses the shares that the registry returned for this integration's contracts. */
@@ -248,7 +267,7 @@ public final class Integration {
   synchronized Gate gate(String contract) {
     return gates.computeIfAbsent(contract, key -> {
       var gate = new Gate(key, new LiveBreaker(name + "/" + key, circuitBreakers, reportSoon), reportSoon);
-      gate.configure(findContract(settings, key));
+      configure(gate, settings);
       usedContracts.add(name, gate);
       return gate;
     });

@@ -62,6 +62,7 @@ public final class LiveFeignCapability implements Capability {
   private Response execute(StreamedCall<Response> call, Client transport, Request request, Request.Options options)
       throws IOException {
     Optional.ofNullable(retryDeadlines.remove(request.requestTemplate())).ifPresent(call::shorten);
+    call.showOwnTimeout(options.readTimeoutMillis());
     Response response = call.send(attempt -> {
       Response answer = call.awaitHeaders(() -> {
         AttemptHandle.current().checkRedirectsWith(options::isFollowRedirects); // unless a hook knows better

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -31,6 +32,8 @@ public final class LiveHttpClient extends HttpClient {
   private final Credentials credentials;
   private final String baseUrl;
   private final Redirects redirects;
+  /** Null unless this copy was made by {@link #withCloseSignal}. */
+  private CompletionStage<?> closeSignal;
 
   LiveHttpClient(
       Integration integration,
@@ -82,6 +85,16 @@ public final class LiveHttpClient extends HttpClient {
     return hasChosen ? this : withRedirects(mode);
   }
 
+  /**
+   * Returns a client for one call of an adapter whose library reads on after its caller has closed the body. The signal
+   * ends the call's measured time. Other {@code with} methods don't keep it.
+   */
+  public LiveHttpClient withCloseSignal(CompletionStage<?> signal) {
+    var copy = new LiveHttpClient(integration, gate, connections, credentials, baseUrl, redirects);
+    copy.closeSignal = signal;
+    return copy;
+  }
+
   public Mode mode() {
     return integration.mode();
   }
@@ -124,7 +137,8 @@ public final class LiveHttpClient extends HttpClient {
     if (sendsDirectly()) {
       return connections.current().send(request, handler);
     }
-    try (Call<T> call = newCall(request)) {
+    Call<T> call = newCall(request);
+    try {
       while (!call.isDone()) {
         call.await();
         if (call.admit()) {
@@ -136,6 +150,11 @@ public final class LiveHttpClient extends HttpClient {
         }
       }
       return call.result();
+    } catch (InterruptedException e) {
+      call.progress.markCancelled();
+      throw e;
+    } finally {
+      call.close();
     }
   }
 
@@ -179,7 +198,11 @@ public final class LiveHttpClient extends HttpClient {
 
   private <T> Call<T> newCall(HttpRequest request) {
     Settings settings = integration.settingsFor(gate.contract);
-    return new Call<>(request, settings, gate, connections, credentials, baseUrl, redirects, mode());
+    var call = new Call<T>(request, settings, gate, connections, credentials, baseUrl, redirects, mode());
+    if (closeSignal != null) {
+      closeSignal.thenRun(() -> call.body.close());
+    }
+    return call;
   }
 
   @Override

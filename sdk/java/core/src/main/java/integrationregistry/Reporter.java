@@ -5,8 +5,11 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -20,10 +23,30 @@ final class Reporter {
   private static final int GATHER_MS = 50;
   private static final int MAX_ATTEMPTS_PER_REQUEST = 1_000;
   private static final int LAST_REPORT_MS = 2_000;
+  private static final int MAX_UNSERVED_NAMES = 50;
+  private static final int MAX_WARNINGS = 1_000;
 
-  /** What the registry accepts in reports. Older ones refuse a report with fields that they don't know. */
-  record OptionalFields(boolean latency, boolean attempts, boolean callerTimeouts) {
-    static final OptionalFields NONE = new OptionalFields(false, false, false);
+  /**
+   * What the registry accepts in reports. Older ones refuse a report with fields that they don't know. One that has
+   * answered without accepting whole calls gets the calls without settings among the others.
+   */
+  record OptionalFields(
+      boolean latency, boolean attempts, boolean callerTimeouts, boolean wholeCalls, boolean mergesUnserved) {
+    static final OptionalFields NONE = new OptionalFields(false, false, false, false, false);
+
+    static OptionalFields parse(JsonNode reply) {
+      boolean wholeCalls = reply.path("accepts_whole_calls").booleanValue();
+      return new OptionalFields(
+          reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(CallCounts.LATENCY_BUCKETS_MS)),
+          reply.path("accepts_attempts").booleanValue(),
+          reply.path("accepts_caller_timeouts").booleanValue(),
+          wholeCalls,
+          !wholeCalls);
+    }
+
+    OptionalFields fallBack() {
+      return new OptionalFields(false, false, false, false, mergesUnserved);
+    }
   }
 
   final Schedule schedule = new Schedule(this::report, Schedule::nowMs);
@@ -32,6 +55,9 @@ final class Reporter {
   private final String instance;
   private final String startedAt = Instant.now().toString();
   private final Backoff backoff = new Backoff();
+  private final Set<String> loggedWarnings = ConcurrentHashMap.newKeySet();
+  /** A name that was reported once keeps its place. */
+  private final Set<Gate> unservedGates = new HashSet<>();
   private volatile OptionalFields fields = OptionalFields.NONE;
 
   Reporter(Remote remote, Collection<Follower> followers, String instance) {
@@ -46,7 +72,7 @@ final class Reporter {
 
   /** Sends a last report. It gives up after two seconds. */
   void sendLastReport() {
-    if (listServed().isEmpty()) {
+    if (!shouldReport()) {
       return;
     }
     Future<?> sending = Threads.WORKERS.submit(() -> {
@@ -70,7 +96,7 @@ final class Reporter {
   }
 
   private void report() throws InterruptedException {
-    if (listServed().isEmpty()) {
+    if (!shouldReport()) {
       return;
     }
     try {
@@ -79,7 +105,9 @@ final class Reporter {
       schedule.runWithin(seconds * Backoff.pickBetween(800, 1_000));
     } catch (IOException | RuntimeException e) {
       LOG.info("The report failed: {}", e.toString());
-      fields = OptionalFields.NONE;
+      if (e instanceof StatusException refusal && (refusal.status == 400 || refusal.status == 422)) {
+        fields = fields.fallBack();
+      }
       schedule.pause(backoff.nextMs(StatusException.requestedWaitMs(e)));
       reportSoon();
     }
@@ -90,18 +118,51 @@ final class Reporter {
     List<Integration> servedIntegrations = listServed();
     var integrations = new HashMap<String, Object>();
     servedIntegrations.forEach(integration -> integrations.put(integration.name(), integration.report(fields, isLast)));
-    JsonNode reply = remote.post(
-        "instances",
-        Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations),
-        isLast);
+    var report = new HashMap<String, Object>(
+        Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
+    Map<String, ?> unserved = fields.wholeCalls() ? reportUnserved(isLast) : Map.of();
+    if (!unserved.isEmpty()) {
+      report.put("unserved", unserved);
+    }
+    JsonNode reply = remote.post("instances", report, isLast);
+    reply.path("warnings").forEach(warning -> warnOnce("The registry warns: " + warning.asText()));
     for (Integration integration : servedIntegrations) {
       integration.acceptShares(reply.path("shares").path(integration.name()));
       reportResolved(integration);
     }
-    boolean acceptsLatency = reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
-    boolean acceptsAttempts = reply.path("accepts_attempts").booleanValue();
-    fields = new OptionalFields(acceptsLatency, acceptsAttempts, reply.path("accepts_caller_timeouts").booleanValue());
+    fields = OptionalFields.parse(reply);
     return Math.min(Math.max(reply.path("report_every_seconds").asLong(30), 1), 3_600);
+  }
+
+  private synchronized Map<String, Map<String, Object>> reportUnserved(boolean isLast) {
+    var unserved = new HashMap<String, Map<String, Object>>();
+    for (Follower follower : followers) {
+      for (Gate gate : follower.integration.listUnserved()) {
+        boolean isReportable = gate.contract.isEmpty() || Integration.REPORTABLE_NAME.matcher(gate.contract).matches();
+        if (isReportable && unservedGates.size() < MAX_UNSERVED_NAMES) {
+          unservedGates.add(gate);
+        }
+        if (unservedGates.contains(gate)) {
+          unserved.computeIfAbsent(follower.integration.name(), name -> new HashMap<>())
+              .put(gate.contract, gate.unservedCounts.report(fields, isLast));
+        } else {
+          warnOnce("Some calls without settings are not reported: a report has at most " + MAX_UNSERVED_NAMES
+              + " such names, each a plain line of up to 100 characters");
+        }
+      }
+    }
+    return unserved;
+  }
+
+  private void warnOnce(String warning) {
+    if (loggedWarnings.size() < MAX_WARNINGS && loggedWarnings.add(warning)) {
+      LOG.warn("{}", warning);
+    }
+  }
+
+  private boolean shouldReport() {
+    return followers.stream()
+        .anyMatch(follower -> follower.isServed || follower.wasUnknown || !follower.integration.listUnserved().isEmpty());
   }
 
   private List<Integration> listServed() {

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * One call through another HTTP client, whose response is handed over as soon as it begins. The call is counted at the
+ * One call through another HTTP client, whose response is handed over as soon as it begins. The call lasts until the
  * {@link #end} of its body. The contents of other attempts are closed. It is for adapters, such as those for Spring.
  */
 public final class StreamedCall<T extends AutoCloseable> {
@@ -39,7 +39,6 @@ public final class StreamedCall<T extends AutoCloseable> {
   }
 
   private final Call<T> call;
-  private final AtomicBoolean hasEnded = new AtomicBoolean();
   private HttpRequest attempt;
   private AttemptHandle handle;
   private volatile boolean isBodyRead;
@@ -47,6 +46,7 @@ public final class StreamedCall<T extends AutoCloseable> {
   StreamedCall(Call<T> call) {
     this.call = call;
     call.isStreamed = true;
+    call.body = call.progress.createBody(true);
   }
 
   /** Returns whether the request may be sent more than once, so that its body must be kept. */
@@ -63,6 +63,15 @@ public final class StreamedCall<T extends AutoCloseable> {
     call.progress.shorten(deadline);
   }
 
+  void showOwnTimeout(int ms) {
+    call.progress.showOwnTimeout(TimeUnit.MILLISECONDS.toNanos(ms));
+  }
+
+  /** Says that the URI is still relative. If the transport refuses it, with whatever error, the call counts as failed. */
+  public void markAddressMissing() {
+    call.progress.markAddressMissing();
+  }
+
   /** Makes the current attempt the last one. */
   public void forbidResending() {
     call.forbidResending();
@@ -74,7 +83,7 @@ public final class StreamedCall<T extends AutoCloseable> {
 
   /** Returns the content of the last attempt, or throws its error. Only the mode full converts timeouts. */
   public T send(Sender<T> sender) throws IOException {
-    try (call) {
+    try {
       IOException error = null;
       while (!call.isDone()) {
         call.await();
@@ -88,6 +97,11 @@ public final class StreamedCall<T extends AutoCloseable> {
       return call.result().body();
     } catch (InterruptedException e) {
       throw restoreInterrupt();
+    } finally {
+      if (Thread.currentThread().isInterrupted()) {
+        call.progress.markCancelled();
+      }
+      call.close();
     }
   }
 
@@ -140,12 +154,22 @@ public final class StreamedCall<T extends AutoCloseable> {
 
   /** Runs a step that may wait for the body of the response that was handed over. */
   public <R> R awaitBody(Step<R> step) throws IOException {
+    startRead();
     try {
       return isBodyRead ? step.run() : runWithin(timeLeft(), step);
-    } catch (HttpTimeoutException e) {
-      end(e);
+    } catch (IOException | RuntimeException e) {
+      if (TransportAttempt.findTimeout(e) != null) {
+        end(e);
+      }
       throw e;
+    } finally {
+      call.body.endRead();
     }
+  }
+
+  /** Says that the caller now waits for more of the body. {@link #watch} and {@link #awaitBody} do so themselves. */
+  public void startRead() {
+    call.body.startRead();
   }
 
   /** Returns the time that is left for the body, if it has a limit. */
@@ -165,6 +189,7 @@ public final class StreamedCall<T extends AutoCloseable> {
 
   /** Closes a response, and ends the call. Some clients first read the rest of the body, which may take too long. */
   public void close(Closeable response) throws IOException {
+    call.body.close();
     Optional<Duration> limit = timeLeft();
     try {
       if (limit.isEmpty() || isBodyRead) {
@@ -179,15 +204,9 @@ public final class StreamedCall<T extends AutoCloseable> {
     }
   }
 
-  /** Counts the call, once. The error is that of its body, or null. */
+  /** Ends the call, once. The error is that of its body, or null. */
   public void end(Throwable error) {
-    if (hasEnded.getAndSet(true)) {
-      return;
-    }
-    if (error != null) {
-      call.progress.markBodyFailed(error);
-    }
-    call.progress.close();
+    call.body.end(error);
   }
 
   private Optional<Duration> timeForHeaders() {
@@ -235,7 +254,8 @@ public final class StreamedCall<T extends AutoCloseable> {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
       try {
-        int count = timeLeft().isEmpty() ? body.read(target, offset, length) : readInTime(target, offset, length);
+        int count =
+            timeLeft().isEmpty() ? awaitBody(() -> body.read(target, offset, length)) : readInTime(target, offset, length);
         if (count < 0) {
           isBodyRead = true;
           end(null);

@@ -64,24 +64,27 @@ final class TransportAttempt {
     return timer;
   }
 
-  /** The timeouts of Netty, Jetty, Apache and the JDK have nothing in common but their names. */
   static Throwable convertError(Throwable error) {
     if (error instanceof CompletionException) {
       return convertError(error.getCause());
     }
-    if (!(error instanceof IOException)) {
+    Throwable timeout = error instanceof IOException ? findTimeout(error) : null;
+    if (timeout == null) {
       return error;
     }
-    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-      if (!cause.getClass().getSimpleName().endsWith("TimeoutException")) {
-        continue;
-      }
-      if (CONNECT_TIMEOUT.matcher(cause.toString()).find()) {
-        return new HttpConnectTimeoutException(cause.toString()).initCause(error);
-      }
-      return new OwnTimeoutException(cause.toString()).initCause(error);
+    if (CONNECT_TIMEOUT.matcher(timeout.toString()).find()) {
+      return new HttpConnectTimeoutException(timeout.toString()).initCause(error);
     }
-    return error;
+    return new OwnTimeoutException(timeout.toString()).initCause(error);
+  }
+
+  /** Returns null if there is none. The timeouts of Netty, Jetty, Apache and the JDK only have their names in common. */
+  static Throwable findTimeout(Throwable error) {
+    Throwable cause = error;
+    while (cause != null && !cause.getClass().getSimpleName().endsWith("TimeoutException")) {
+      cause = cause.getCause();
+    }
+    return cause;
   }
 
   private record Response<T>(HttpRequest request, int statusCode, HttpHeaders headers, T body)

@@ -7,6 +7,7 @@ import java.net.HttpCookie;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.HttpHeaders;
@@ -16,6 +17,7 @@ import org.springframework.http.ResponseCookie;
 import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.http.client.reactive.ClientHttpRequest;
 import org.springframework.http.client.reactive.ClientHttpResponse;
+import org.springframework.http.client.reactive.ClientHttpResponseDecorator;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.util.MultiValueMap;
@@ -39,11 +41,24 @@ public final class LiveConnector implements ClientHttpConnector {
       HttpMethod method, URI uri, Function<? super ClientHttpRequest, Mono<Void>> writeRequest) {
     return Mono.defer(() -> {
       if (client.mode() != Mode.FULL) {
-        return new JdkClientHttpConnector(client).connect(method, Requests.resolve(client, uri), writeRequest);
+        return stream(method, Requests.resolve(client, uri), writeRequest);
       }
       var request = new BufferedRequest(method, Requests.resolve(client, uri));
       var sending = Mono.fromFuture(() -> client.sendAsync(request.build(), BodyHandlers.ofByteArray()));
       return writeRequest.apply(request).then(sending).map(Response::new);
+    });
+  }
+
+  /** Spring's connector doesn't tell the JDK's client that a body was cancelled. */
+  private Mono<ClientHttpResponse> stream(
+      HttpMethod method, URI uri, Function<? super ClientHttpRequest, Mono<Void>> writeRequest) {
+    var closeSignal = new CompletableFuture<Void>();
+    var connector = new JdkClientHttpConnector(client.withCloseSignal(closeSignal));
+    return connector.connect(method, uri, writeRequest).map(response -> new ClientHttpResponseDecorator(response) {
+      @Override
+      public Flux<DataBuffer> getBody() {
+        return super.getBody().doOnCancel(() -> closeSignal.complete(null));
+      }
     });
   }
 

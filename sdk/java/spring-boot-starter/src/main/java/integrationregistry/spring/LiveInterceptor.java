@@ -99,7 +99,7 @@ public final class LiveInterceptor implements ClientHttpRequestInterceptor {
     StreamedCall<ClientHttpResponse> call;
     try {
       URI uri = isFullMode ? Requests.resolve(client, request.getURI()) : Requests.tryResolve(client, request.getURI());
-      call = client.newStreamedCall(Requests.describe(request.getMethod(), uri, request.getHeaders()));
+      call = Requests.createCall(client, request.getMethod(), uri, request.getHeaders());
     } catch (NoSettingsException e) {
       throw new IOException(e.getMessage(), e);
     }

@@ -3,6 +3,7 @@ package integrationregistry.spring;
 import integrationregistry.ForeignRequests;
 import integrationregistry.LiveHttpClient;
 import integrationregistry.NoSettingsException;
+import integrationregistry.StreamedCall;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -28,6 +29,15 @@ final class Requests {
     } catch (NoSettingsException e) {
       return uri; // a release has just taken the endpoint away
     }
+  }
+
+  static <T extends AutoCloseable> StreamedCall<T> createCall(
+      LiveHttpClient client, HttpMethod method, URI uri, HttpHeaders headers) {
+    StreamedCall<T> call = client.newStreamedCall(describe(method, uri, headers));
+    if (!uri.isAbsolute()) {
+      call.markAddressMissing();
+    }
+    return call;
   }
 
   /** Describes a request that Spring's own transport sends. */

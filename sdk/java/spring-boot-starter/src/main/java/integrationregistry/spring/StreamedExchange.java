@@ -32,7 +32,7 @@ final class StreamedExchange {
 
   StreamedExchange(LiveHttpClient client, ClientRequest original) {
     URI uri = Requests.tryResolve(client, original.url());
-    call = client.newStreamedCall(Requests.describe(original.method(), uri, original.headers()));
+    call = Requests.createCall(client, original.method(), uri, original.headers());
     ClientRequest.Builder copy = ClientRequest.from(original).url(uri);
     if (call.mayResend()) {
       copy.body(new RepeatableBody(original));
@@ -54,6 +54,8 @@ final class StreamedExchange {
 
   private Flux<DataBuffer> watch(Flux<DataBuffer> body) {
     return Flux.defer(() -> limit(body))
+        .doOnSubscribe(subscription -> call.startRead())
+        .doOnNext(buffer -> call.startRead())
         .doOnError(call::end)
         .doOnComplete(() -> call.end(null))
         .doOnCancel(() -> call.end(null));
