@@ -25,7 +25,7 @@ from registry.models import Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
-from registry.services.monitoring.traffic import Traffic, load_traffic
+from registry.services.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate, has_blanks
 
 OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)

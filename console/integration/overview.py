@@ -29,7 +29,7 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.live import releases
 from registry.services.monitoring import paging, waiting_letters
-from registry.services.monitoring.traffic import load_traffic
+from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 

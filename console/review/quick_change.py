@@ -30,9 +30,9 @@ from registry.services import coverage, real_calls
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
 from registry.services.live.forecasts import forecast_approval
-from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import quick_changes
 from registry.services.signers import list_signers
+from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TARGET_PARAMS = ("environment", "contract", "operation", "override")

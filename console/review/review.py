@@ -41,9 +41,9 @@ from registry.models import (
 from registry.services import coverage, real_calls
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.monitoring.traffic import load_kept_traffic, load_traffic
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
+from registry.services.traffic import load_kept_traffic, load_traffic
 from registry.support.errors import DomainError, Invalid
 
 

@@ -26,8 +26,8 @@ from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.plan import StalePlan
-from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import reviews
+from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
 

@@ -40,9 +40,9 @@ from registry.models import (
 from registry.services import coverage, real_calls, requirements
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
-from registry.services.monitoring.traffic import load_traffic
 from registry.services.review import reviews, submitting
 from registry.services.signers import list_signers
+from registry.services.traffic import load_traffic
 from registry.support.errors import DomainError, Invalid, Stale
 
 

@@ -27,7 +27,7 @@ from registry.models import Environment, InstanceReport, Integration, Release, S
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
 from registry.services.accounts import tokens
-from registry.services.monitoring.traffic import load_traffic
+from registry.services.traffic import load_traffic
 
 
 class ConnectForm(forms.Form):

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
-from registry.services.monitoring.traffic import Traffic
+from registry.services.traffic import Traffic
 from registry.telemetry.call_effects import Change, ShorterTimeout, list_changes
 from registry.telemetry.counted_calls import CountedCalls
 

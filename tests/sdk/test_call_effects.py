@@ -10,8 +10,8 @@ from sdk_contract.provider import Reply
 
 from registry.design.record import addresses
 from registry.models import TrafficDay
-from registry.services.monitoring.traffic import load_traffic
 from registry.services.real_calls import list_effects
+from registry.services.traffic import load_traffic
 from tests.sdk.conftest import wait_until
 
 CALLS = 16

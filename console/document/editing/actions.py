@@ -21,7 +21,7 @@ from registry.formats.pasted import UnreadableText, json_bodies
 from registry.models import Team
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.monitoring.traffic import load_traffic
+from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict
 from registry.support.names import derive_slug
 from registry.telemetry.differences import TIMEOUTS

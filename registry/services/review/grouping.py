@@ -17,8 +17,8 @@ from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Rev
 from registry.services import real_calls
 from registry.services.audit import events
 from registry.services.authoring import descriptions, verdicts
-from registry.services.monitoring.traffic import Traffic, load_traffic
 from registry.services.notifications import change_set_notices, sign_requests
+from registry.services.traffic import Traffic, load_traffic
 from registry.services.validation import clean_line, mask_and_advise
 
 

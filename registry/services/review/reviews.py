@@ -25,7 +25,7 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.services import locks, obstacles, requirements
+from registry.services import locks, obstacles, requirements, traffic
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
@@ -33,7 +33,6 @@ from registry.services.authoring import descriptions, review_dates, revisions, v
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import promotions
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.monitoring import traffic
 from registry.services.notifications import review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
 from registry.services.validation import clean_text
