@@ -346,9 +346,7 @@ class Contract(Part):
     idempotent: YesNo | None = optional_field(True)
     """Whether repeating a request has no further effect."""
     idempotent_by_nature: YesNo | None = optional_field(True, title="Idempotent by its nature")
-    """Whether the SDKs also repeat each listed POST and PATCH without a key. It only applies to an idempotent contract
-    that names no header.
-    """
+    """Whether the SDKs also repeat each listed POST and PATCH of an idempotent contract that names no header."""
     idempotency_header: Line | None = optional_field("Idempotency-Key")
     """The header that carries the idempotency key."""
     idempotency_key_lifetime: Duration | None = optional_field("P1D")

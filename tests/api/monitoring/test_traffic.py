@@ -36,15 +36,15 @@ def report(catalog: Catalog, state: BreakerState, instance: str = "one", **count
 
 def test_metrics_report_calls_breakers_and_latency(approved: Integration, catalog: Catalog, client: Client) -> None:
     report(catalog, "open", calls=5, failures=4, retries=3, rejected=2, timeouts=1, attempts=8, failed_attempts=7)
-    report(catalog, "half_open", "two")
+    report(catalog, "half_open", "two", calls=5)
     samples = {
         name: value for name, value in scrape_metrics(client).items() if name.startswith("registry_integration_")
     }
     buckets = {name: samples.pop(name) for name in [*samples] if "_bucket" in name}
     assert samples == {
-        f"registry_integration_requests_total{{{PLACE}}}": 5,
+        f"registry_integration_requests_total{{{PLACE}}}": 10,
         f"registry_integration_failures_total{{{PLACE}}}": 4,
-        f"registry_integration_attempts_total{{{PLACE}}}": 8,
+        f"registry_integration_attempts_total{{{PLACE}}}": 13,
         f"registry_integration_failed_attempts_total{{{PLACE}}}": 7,
         f"registry_integration_retries_total{{{PLACE}}}": 3,
         f"registry_integration_rejected_total{{{PLACE}}}": 2,

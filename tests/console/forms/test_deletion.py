@@ -21,7 +21,7 @@ PROPOSAL = "/integrations/orders-to-payments/discard/"
 PROPOSAL_API = "/api/v1/integrations/orders-to-payments"
 UNLISTED = {
     "part of something that the page names": "Revision.integration Thread.revision Thread.review Review.revision "
-    "DraftEdit.revision CommentVersion.comment ChangeSetEntry.review ChangeSetStep.entry "
+    "DraftEdit.revision CommentVersion.comment ChangeSetEntry.review ChangeSetStep.entry ReviewedCalls.review "
     "Description.revision ReferenceEntry.description PendingComment.thread SignOff.carried_from TrafficSnapshot.total "
     "SyntheticCheckHour.synthetic_check SyntheticCheckOutage.synthetic_check ProcessTotal.integration",
     "computed from the record": "IndexedParty.revision IndexedContract.revision IndexedTopic.revision "
@@ -44,6 +44,7 @@ BY_NAME = {
     "Handover.named_team_slug",
     "only says what was sent": "AnnouncedDeprecation.team_slug AnnouncedDeprecation.provider_slug",
     "the next comparison replaces it": "SurveyFinding.involved_slugs",
+    "only says what signers read": "ReviewedCalls.system_slug",
     "is cleared": "Observation.draft_slug",
     "only concerns reviews that were open": "Team.merged_teams",
 }

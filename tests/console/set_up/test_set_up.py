@@ -307,5 +307,5 @@ def test_only_administrators_get_a_token_on_the_connect_page(approved, ann):
     assert not Token.objects.exists()
 
 
-def test_nothing_can_connect_before_the_first_approval(integration, ada):
-    assert "Nothing is served yet" in text(browse(ada).get(CONNECT))
+def test_calls_are_only_counted_before_the_first_approval(integration, ada):
+    assert "Nothing is signed yet, so the calls are only counted" in text(browse(ada).get(CONNECT))

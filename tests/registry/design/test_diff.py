@@ -171,9 +171,13 @@ def test_long_durations_are_described_in_words() -> None:
 
 
 def test_lost_idempotency_is_described() -> None:
-    assert list_consequences(edit_old("contracts", 0, "idempotent", to=False)) == [], "writes are then sent once"
-    consequences = list_consequences(edit_old("contracts", 0, "idempotency_header", to=None))
-    assert "payments-api: retries now include writes without an idempotency key" in consequences
+    unsafe = "payments-api: retries now include writes without an idempotency key"
+    new = edit_old("contracts", 0, "idempotency_header", to=None)
+    assert unsafe not in list_consequences(new), "no failure is retried"
+    new["contracts"][0]["policy"]["retry"]["retry_on_network_errors"] = True
+    assert unsafe in list_consequences(new)
+    new["contracts"][0]["idempotent"] = False
+    assert unsafe not in list_consequences(new), "writes are sent once"
 
 
 def test_limit_and_breaker_changes_are_described_in_numbers() -> None:
