@@ -46,6 +46,7 @@ class AttemptTimer {
   loan;
   startedAt = 0;
   isQueued = false;
+  hasExpired = false;
   /** @type {RedirectChain | undefined} */
   redirects;
 
@@ -133,6 +134,7 @@ class AttemptTimer {
   }
 
   #expire() {
+    this.hasExpired = true;
     const problem = this.isQueued
       ? "no connection became free in time; the request was not sent"
       : "the provider didn't respond in time";

@@ -7,6 +7,7 @@ const https = require("./builtins.js").https;
 const { Readable, finished } = require("./builtins.js").stream;
 const { isPipedForm, pipeToStream } = require("./bodies.js");
 const { RedirectError, TimeoutError } = require("./errors.js");
+const { NO_LIMIT_MS } = require("./settings.js");
 
 const OLDEST_MINOR_VERSION = 12;
 const EMPTY_BODY = Buffer.alloc(0);
@@ -150,6 +151,7 @@ class AxiosCall {
       stream: config.responseType === "stream",
       senderFollowsRedirects: !this.#fetchEnv,
       hidesRedirects: isFetchAdapter(this.#axios, this.#otherAdapter, config),
+      ownTimeoutMs: readOwnTimeoutMs(config),
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) => selectAgent(config, url),
       keepsForm: typeof this.#otherAdapter === "function",
@@ -294,6 +296,11 @@ function isFetchAdapter(axios, adapter, config) {
 }
 
 /** @param {any} config */
+function readOwnTimeoutMs({ timeout }) {
+  return timeout > 0 && timeout < NO_LIMIT_MS ? Math.ceil(timeout) : undefined;
+}
+
+/** @param {any} config */
 function describeOwnTimeout(config) {
   return config.timeoutErrorMessage || `timeout of ${config.timeout}ms exceeded`;
 }
@@ -322,6 +329,7 @@ exports.requireRecentAxios = requireRecentAxios;
 exports.createAxios = createAxios;
 exports.isFetchAdapter = isFetchAdapter;
 exports.describeOwnTimeout = describeOwnTimeout;
+exports.readOwnTimeoutMs = readOwnTimeoutMs;
 exports.readBody = readBody;
 exports.convertError = convertError;
 exports.selectAgent = selectAgent;

@@ -2,6 +2,8 @@
 
 const { isNativeError } = require("./builtins.js").utilTypes;
 
+const UNDICI_TIMEOUTS = ["UND_ERR_CONNECT_TIMEOUT", "UND_ERR_HEADERS_TIMEOUT", "UND_ERR_BODY_TIMEOUT"];
+
 class NoSettingsError extends Error {
   name = "NoSettingsError";
 }
@@ -50,6 +52,24 @@ function describe(error) {
   return isError(error.cause) ? `${error.message}: ${error.cause.message}` : error.message;
 }
 
+/** Whether a timeout of the client's dispatcher caused an error. axios wraps it once more. @param {any} error */
+function isClientTimeout(error) {
+  return [error, error?.cause, error?.cause?.cause].some((cause) => UNDICI_TIMEOUTS.includes(cause?.code));
+}
+
+/** The code is that of axios's fetch adapter. @param {AbortSignal | null | undefined} signal */
+function isTimeoutSignal(signal) {
+  return signal?.reason?.name === "TimeoutError" || signal?.reason?.code === "ETIMEDOUT";
+}
+
+/** @param {any} error */
+function isCancellation(error) {
+  return error?.name === "AbortError" || error?.code === "ERR_CANCELED";
+}
+
+exports.isClientTimeout = isClientTimeout;
+exports.isTimeoutSignal = isTimeoutSignal;
+exports.isCancellation = isCancellation;
 exports.NoSettingsError = NoSettingsError;
 exports.TimeoutError = TimeoutError;
 exports.RedirectError = RedirectError;

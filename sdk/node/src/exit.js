@@ -3,7 +3,10 @@
 /** Sends the last reports of a process that exits without closing its registries, as by `process.exit()`. */
 const { Worker } = require("./builtins.js").workerThreads;
 
-/** @typedef {{ url: string, init: RequestInit }} LastRequest */
+/**
+ * `fullBody` has the optional fields. It is sent afterwards, if the answer shows that the registry accepts them.
+ * @typedef {{ url: string, init: RequestInit, fullBody?: string }} LastRequest
+ */
 /** @typedef {{ request: LastRequest, warn: (message: string) => void }} LastReport */
 
 const LAST_REPORT_MS = 2_000;
@@ -11,8 +14,11 @@ const [PENDING, TAKEN, FAILED] = [0, 1, 2];
 // The main thread does no more I/O at exit. The code is text, so that it survives bundlers.
 const SENDER = `
   const { requests, states } = require("node:worker_threads").workerData;
-  requests.forEach(async ({ url, init }, index) => {
-    const response = await fetch(url, init).catch(() => undefined);
+  requests.forEach(async ({ url, init, fullBody }, index) => {
+    const send = (body) => fetch(url, { ...init, body }).catch(() => undefined);
+    let response = await send(init.body);
+    const reply = fullBody && (await response?.json().catch(() => undefined));
+    if (reply?.accepts_whole_calls === true) response = await send(fullBody);
     Atomics.store(states, index, response?.ok ? ${TAKEN} : ${FAILED});
     Atomics.notify(states, index);
   });

@@ -9,7 +9,8 @@
 /** @import { PreparedRequest } from "./request.js" */
 const { AttemptTimer, attempt } = require("./attempt.js");
 const { isPipedForm, withStreamedForm } = require("./bodies.js");
-const { CircuitOpenError, TimeoutError } = require("./errors.js");
+const { CircuitOpenError, TimeoutError, isCancellation, isClientTimeout, isTimeoutSignal } = require("./errors.js");
+const { OpenBody } = require("./open-body.js");
 const { isRedirect } = require("./redirects.js");
 const { hasOriginOf, needsBuffering, prepare, selectSettings, withBufferedBody } = require("./request.js");
 const { discardBody } = require("./response.js");
@@ -107,12 +108,17 @@ function createCaller(integration, gate, options) {
 class Call {
   #contract;
   #gate;
+  #tally;
   #request;
   #startedAt;
   #deadline;
   #queuedMs = 0;
   /** Whether the last attempt with a result has failed. */
   #hasFailedSoFar = false;
+  #isCounted = false;
+  #wasRefreshed = false;
+  /** @type {AttemptTimer | undefined} that of the last attempt */
+  #timer;
   attempts = 0;
   /** @type {Outcome} */
   #outcome = { status: 0 };
@@ -123,6 +129,8 @@ class Call {
   constructor(contract, gate, request, startedAt) {
     this.#contract = contract;
     this.#gate = gate;
+    this.#tally = gate.hasHadSettings ? gate.served : gate.unserved;
+    this.#tally.ownTimeoutMs = request.init.ownTimeoutMs;
     this.#request = request;
     this.#startedAt = startedAt;
     this.#deadline = startedAt + contract.timeouts.totalMs;
@@ -140,13 +148,32 @@ class Call {
     try {
       return await this.#sendAttempts(send, token);
     } catch (error) {
-      // A caller that runs out of time got a failure. Another cancellation has the outcome of the attempts so far.
-      const { signal } = this.#request.init;
-      const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
-      const hasFailed = this.#hasFailedSoFar || (isOwnTimeout && this.attempts > 0);
-      if (hasFailed) this.#gate.countCall(true, performance.now() - this.#startedAt);
+      this.#countError(error);
       throw error;
     }
+  }
+
+  /** @param {unknown} error */
+  #countError(error) {
+    const ms = performance.now() - this.#startedAt;
+    const ownTimeoutMs = this.#findOwnTimeoutMs(error);
+    if (ownTimeoutMs !== undefined) this.#tally.countOwnTimeout(ownTimeoutMs);
+    if (this.#isCounted) return;
+    // A caller that runs out of time got a failure. Another cancellation has the outcome of the attempts so far.
+    const { signal } = this.#request.init;
+    const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
+    if (this.#hasFailedSoFar || (isOwnTimeout && this.attempts > 0)) this.#tally.countError(ms);
+    else if (signal?.aborted || isCancellation(error)) this.#tally.cancelled++;
+  }
+
+  /** Returns the timeout that ended the call, unless it is a signed one. @param {unknown} error */
+  #findOwnTimeoutMs(error) {
+    if (!this.#timer) return undefined;
+    const { signal, ownTimeoutMs } = this.#request.init;
+    const isAxiosTimeout = error instanceof TimeoutError && (error.cause || error === signal?.reason);
+    if (isAxiosTimeout && ownTimeoutMs) return ownTimeoutMs;
+    if (isTimeoutSignal(signal)) return performance.now() - this.#startedAt;
+    return isClientTimeout(error) ? performance.now() - this.#timer.startedAt : undefined;
   }
 
   /** @param {typeof fetch} send @param {Token | undefined} token */
@@ -154,7 +181,6 @@ class Call {
     const { headers, signal, stream } = this.#request.init;
     let bearer = token?.current;
     if (token && !bearer) bearer = await this.#waitForToken(token, token.value());
-    let wasRefreshed = false;
     let retries = 0;
     for (;;) {
       signal?.throwIfAborted();
@@ -164,9 +190,11 @@ class Call {
       if (permit instanceof CircuitOpenError) permit = await this.#waitForTrials(permit);
       if (permit instanceof Error) return this.#reject(permit);
       if (bearer) headers.authorization = `Bearer ${bearer}`;
-      if (this.attempts++) this.#gate.counters.retries++;
+      this.#tally.counters.attempts++;
+      if (this.attempts++) this.#tally.counters.retries++;
       if (stream) discardBody(this.#outcome.response);
       const timer = new AttemptTimer(this.#contract, this.#deadline, stream);
+      this.#timer = timer;
       try {
         this.#outcome = await attempt(send, this.#request, timer);
       } catch (error) {
@@ -176,12 +204,12 @@ class Call {
       this.#queuedMs += timer.startedAt - askedAt;
       this.#record(permit, timer);
       if (timer.isQueued && this.attempts === 1 && this.#outcome.error instanceof TimeoutError) {
-        this.#gate.counters.rejected++;
+        this.#tally.counters.rejected++;
         throw this.#outcome.error;
       }
-      if (token && bearer && !wasRefreshed && this.#needsNewToken()) {
+      if (token && bearer && !this.#wasRefreshed && this.#needsNewToken()) {
         bearer = await this.#waitForToken(token, token.renew(bearer));
-        wasRefreshed = true;
+        this.#wasRefreshed = true;
         continue;
       }
       const outcome = this.#outcome;
@@ -225,14 +253,20 @@ class Call {
       gate.excuse(permit, "queued", timer.startedAt);
     } else if (timer.hasHadFairTime(signal.reason?.name === "TimeoutError")) {
       this.#hasFailedSoFar = true;
-      gate.counters.timeouts++;
-      gate.leave(permit, true, timer.startedAt);
+      this.#tally.counters.timeouts++;
+      this.#leave(permit, true, timer);
     } else if (signal.reason?.name === "TimeoutError") {
-      gate.counters.timeouts++;
+      this.#tally.counters.timeouts++;
       gate.excuse(permit, "caller_timeout", timer.startedAt);
     } else {
       gate.excuse(permit, "cancelled", timer.startedAt);
     }
+  }
+
+  /** @param {Period} permit @param {boolean} failed @param {AttemptTimer} timer */
+  #leave(permit, failed, timer) {
+    this.#gate.leave(permit, failed, timer.startedAt);
+    if (failed) this.#tally.counters.failedAttempts++;
   }
 
   #needsNewToken() {
@@ -247,33 +281,46 @@ class Call {
     const bearer = await waitAtMost(fetching, this.#deadline - performance.now(), this.#request.init.signal);
     if (bearer) return bearer;
     token.abandonFetch();
-    this.#gate.countCall(true, performance.now() - this.#startedAt);
+    this.#count(true, undefined);
     throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
   }
 
   /** @param {Period} permit @param {AttemptTimer} timer */
   #record(permit, timer) {
-    const { counters } = this.#gate;
+    const { counters } = this.#tally;
     const outcome = this.#outcome;
     this.#row = findErrorRow(this.#contract, outcome);
     const hasQueued = timer.isQueued || this.#queuedMs > this.#contract.timeouts.totalMs * QUEUED_PART;
     const isExcused = hasQueued && !outcome.response && performance.now() >= this.#deadline - TIMER_SLACK_MS;
     if (isExcused) this.#gate.excuse(permit, "queued", timer.startedAt);
-    else this.#gate.leave(permit, isFailure(outcome, this.#row), timer.startedAt);
+    else this.#leave(permit, isFailure(outcome, this.#row), timer);
     if (outcome.error instanceof TimeoutError) counters.timeouts++;
   }
 
   /** @param {Error} rejection */
   #reject(rejection) {
     if (this.attempts) return this.#finish(rejection instanceof CircuitOpenError ? "circuit" : "limit");
-    this.#gate.counters.rejected++;
+    this.#tally.counters.rejected++;
     throw rejection;
+  }
+
+  /** @param {boolean} failed @param {unknown} stream the body, if the caller has yet to read it */
+  #count(failed, stream) {
+    const ms = performance.now() - this.#startedAt;
+    const wasRetried = this.attempts > (this.#wasRefreshed ? 2 : 1);
+    const success = wasRetried ? "rescued" : "succeeded";
+    const ending = failed ? "failed" : success;
+    const { signal } = this.#request.init;
+    this.#isCounted = true;
+    this.#tally.countCall(failed, ms);
+    if (stream) new OpenBody(this.#tally, ending, this.#startedAt).watch(stream, this.#timer, signal);
+    else this.#tally.countWholeCall(ending, ms);
   }
 
   /** @param {api.Verdict["stoppedBy"]} stoppedBy */
   #finish(stoppedBy) {
     const failed = isFailure(this.#outcome, this.#row) || this.hasUnexpectedRedirect;
-    this.#gate.countCall(failed, performance.now() - this.#startedAt);
+    this.#count(failed, this.#request.init.stream ? this.#outcome.response?.body : undefined);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
     response.verdict = { attempts: this.attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };

@@ -33,6 +33,8 @@ class Follower {
   #ready = new Promise((resolve) => (this.#markReady = () => resolve(undefined)));
   /** The registry only accepts reports about integrations that it serves to the token. */
   isServed = false;
+  /** Whether the registry has ever said that it has no release, as for a draft. */
+  wasMissing = false;
 
   /**
    * @param {Integration} integration @param {Remote} remote
@@ -88,6 +90,10 @@ class Follower {
     if (reason !== this.integration.problem) this.integration.warn(`the settings can't be updated: ${reason}`);
     this.integration.problem = reason;
     this.override.noteCutOff();
+    if (error instanceof StatusError && error.status === 404 && !this.wasMissing) {
+      this.wasMissing = true;
+      this.integration.reportSoon();
+    }
     if (error instanceof RefusedRelease && error.release)
       this.integration.setRefusal({ release: error.release, reason });
     if (error instanceof StatusError && error.isUnauthorized) this.#markReady();

@@ -3,28 +3,22 @@
 /** @import { Contract, Limit } from "./api.js" */
 /** @import { Period } from "./breaker.js" */
 /** @import { Shortage } from "./share.js" */
+/** @import { OptionalFields } from "./tally.js" */
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
 const { Share } = require("./share.js");
 const { ShortAttempts } = require("./short-attempts.js");
+const { Tally, addTotals } = require("./tally.js");
 const { Trials } = require("./trials.js");
 const { WaitQueue } = require("./wait-queue.js");
 const { SlidingWindow } = require("./window.js");
 
-const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
 const BUDGET_WINDOW_SECONDS = 10;
-
-/**
- * What the registry accepts in reports.
- * @typedef {{ latency: boolean, attempts: boolean, callerTimeouts: boolean }} OptionalFields
- */
 
 /** The state of one contract between calls: its circuit breaker, rate limits and counters. */
 class Gate {
   /** @type {(Limit & { window: SlidingWindow })[]} */
   #limits = [];
-  #buckets = [0, ...LATENCY_BUCKETS_MS.map(() => 0)];
-  #sumMs = 0;
   /** @type {Contract | undefined} */
   #contract;
   #openAttempts = 0;
@@ -38,7 +32,10 @@ class Gate {
   /** The limit that last made a call wait. */
   awaitedLimit = "";
   hasWarnedOfRetries = false;
-  counters = { calls: 0, failures: 0, attempts: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
+  hasHadSettings = false;
+  served = new Tally();
+  /** The calls that passed unchanged, before the contract had any settings. */
+  unserved = new Tally();
 
   /** @param {string} name @param {() => void} onChange @param {(message: string) => void} warn */
   constructor(name, onChange, warn) {
@@ -46,6 +43,11 @@ class Gate {
     this.name = name;
     this.#onChange = onChange;
     this.breaker = new CircuitBreaker(onChange);
+  }
+
+  /** The totals of all calls, with or without settings. */
+  get counters() {
+    return addTotals(this.served.counters, this.unserved.counters);
   }
 
   get hasSharedLimits() {
@@ -91,7 +93,6 @@ class Gate {
       this.#budgetCalls.add(now, BUDGET_WINDOW_SECONDS);
     }
     this.#openAttempts++;
-    this.counters.attempts++;
     if (permit.phase === "half_open") this.trials.start(now);
     return permit;
   }
@@ -135,7 +136,6 @@ class Gate {
     this.#openAttempts--;
     this.breaker.record(permit, failed, now, now - startedAt);
     this.#shortAttempts.reset();
-    if (failed) this.counters.failedAttempts++;
     if (permit.phase === "half_open" && this.breaker.state(now) !== "half_open") this.trials.finish();
   }
 
@@ -177,30 +177,15 @@ class Gate {
     return true;
   }
 
+  /** @param {OptionalFields} fields @param {boolean} isLast */
+  report(fields, isLast) {
+    const totals = this.served.report(fields, isLast);
+    return fields.mergesUnserved ? addTotals(totals, this.unserved.report(fields, isLast)) : totals;
+  }
+
   reportShare() {
     return this.share.report(this.#limits);
   }
-
-  /** Counts a call with the outcome that its caller got. @param {boolean} failed @param {number} ms */
-  countCall(failed, ms) {
-    this.counters.calls++;
-    if (failed) this.counters.failures++;
-    let bucket = 0;
-    while (bucket < LATENCY_BUCKETS_MS.length && ms > LATENCY_BUCKETS_MS[bucket]) bucket++;
-    this.#buckets[bucket]++;
-    this.#sumMs += ms;
-  }
-
-  /** @param {OptionalFields} fields */
-  report(fields) {
-    const { attempts, failedAttempts, ...counters } = this.counters;
-    return {
-      ...counters,
-      ...(fields.attempts && { attempts, failed_attempts: failedAttempts }),
-      ...(fields.latency && { latency: { buckets: [...this.#buckets], sum_ms: Math.round(this.#sumMs) } }),
-    };
-  }
 }
 
-exports.LATENCY_BUCKETS_MS = LATENCY_BUCKETS_MS;
 exports.Gate = Gate;

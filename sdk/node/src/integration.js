@@ -1,7 +1,7 @@
 "use strict";
 
 /** @import * as api from "./api.js" */
-/** @import { OptionalFields } from "./gate.js" */
+/** @import { OptionalFields } from "./tally.js" */
 const { createAxios, requireRecentAxios } = require("./axios.js");
 const { NoSettingsError, describe } = require("./errors.js");
 const { createCaller, createLiveFetch } = require("./fetch.js");
@@ -32,6 +32,8 @@ class Integration {
   /** @type {Map<string, api.Settings>} for each contract that has been called without settings */
   #blankSettings = new Map();
   #unknownContracts = new Set();
+  /** The contracts that this process has ever had settings for. */
+  #knownContracts = new Set();
   /** @type {Set<api.Listener>} */
   #listeners = new Set();
   /** @type {string | undefined} */
@@ -93,7 +95,7 @@ class Integration {
     try {
       return this.contract(gate.name);
     } catch (error) {
-      if (this.hasSettings) gate.countCall(true, 0);
+      if (this.hasSettings) gate.served.countError(0);
       throw error;
     }
   }
@@ -107,6 +109,10 @@ class Integration {
     requireRecentAxios(axios);
     if (needsOwnAdapter) return createAxios(axios, (httpOptions) => createLiveFetch(this, gate, httpOptions), options);
     return createSignedAxios(axios, this, contract, createCaller(this, gate, options), options);
+  }
+
+  listUnservedGates() {
+    return [...this.#gates.values()].filter((gate) => gate.unserved.hasCalls);
   }
 
   listUsedContracts() {
@@ -143,7 +149,7 @@ class Integration {
 
   /** @param {string} contract */
   counters(contract) {
-    return { ...this.#getGate(contract).counters };
+    return this.#getGate(contract).counters;
   }
 
   /** @param {api.Listener} listener */
@@ -163,6 +169,7 @@ class Integration {
   apply(settings) {
     const previous = this.#settings;
     this.#settings = settings;
+    for (const name of settings.contracts.keys()) this.#knownContracts.add(name);
     this.#appliedAt = new Date();
     for (const gate of this.#gates.values()) this.#configure(gate);
     this.reportSoon();
@@ -187,7 +194,7 @@ class Integration {
   report(fields, isLast = false) {
     const releaseSettings = this.#settings?.release ? this.#settings : undefined;
     const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
-    const countedGates = [...gates, ...this.#listLostGates()].slice(0, MAX_REPORTED_CONTRACTS);
+    const countedGates = [...gates, ...this.#listLostGates(fields)].slice(0, MAX_REPORTED_CONTRACTS);
     const sharingGates = gates.filter((gate) => gate.hasSharedLimits);
     const shares = sharingGates.map((gate) => [gate.name, { ...gate.reportShare(), is_last: isLast }]);
     return {
@@ -196,14 +203,19 @@ class Integration {
       applied_at: releaseSettings ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
       breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker(fields)])),
-      counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.report(fields)])),
+      counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.report(fields, isLast)])),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };
   }
 
-  /** Returns the called contracts that the settings lack, unless the registry would refuse their names. */
-  #listLostGates() {
-    const calledGates = [...this.#gates.values()].filter(({ name, counters }) => name && counters.calls > 0);
+  /**
+   * Returns the called contracts that the settings lack, unless the registry would refuse their names.
+   * @param {OptionalFields} fields
+   */
+  #listLostGates({ mergesUnserved }) {
+    const calledGates = [...this.#gates.values()].filter(
+      ({ name, served, unserved }) => name && (served.hasCalls || (mergesUnserved && unserved.hasCalls)),
+    );
     const lostGates = calledGates.filter(({ name }) => !this.#settings?.contracts.has(name));
     return lostGates.filter(({ name }) => name.length <= MAX_CONTRACT_NAME_LENGTH);
   }
@@ -226,6 +238,7 @@ class Integration {
 
   /** @param {Gate} gate */
   #configure(gate) {
+    gate.hasHadSettings = this.#knownContracts.has(gate.name);
     if (this.mode !== "off") gate.configure(this.#settings?.contracts.get(gate.name));
   }
 

@@ -3,17 +3,21 @@
 /** @import { Follower } from "./follower.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
+/** @import { OptionalFields } from "./tally.js" */
 const { isDeepStrictEqual } = require("./builtins.js").util;
 const { describe } = require("./errors.js");
 const { LAST_REPORT_MS } = require("./exit.js");
-const { LATENCY_BUCKETS_MS } = require("./gate.js");
 const { StatusError, getRequestedWaitMs } = require("./remote.js");
 const { Schedule } = require("./schedule.js");
+const { LATENCY_BUCKETS_MS } = require("./tally.js");
 const { Backoff, pickBetween, waitAtMost } = require("./timing.js");
+const { UnservedCalls } = require("./unserved.js");
 const { SDK } = require("./version.js");
 
 const GATHER_MS = 50;
-const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false };
+const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false, wholeCalls: false };
+const ALL_OPTIONAL_FIELDS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
+const MAX_WARNINGS = 200;
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
 /** Tells the registry which releases this process uses, its circuit breakers and its counters. */
@@ -22,8 +26,11 @@ class Reporter {
   #followers;
   #identity;
   #backoff = new Backoff();
+  /** @type {OptionalFields} */
   #fields = NO_OPTIONAL_FIELDS;
   #isFailing = false;
+  #unserved = new UnservedCalls();
+  #loggedWarnings = new Set();
   schedule = new Schedule(
     () => this.#report(),
     () => performance.now(),
@@ -51,30 +58,30 @@ class Reporter {
     try {
       if (!(await waitAtMost(lastReport, LAST_REPORT_MS))) throw new Error("the registry didn't respond in time");
     } catch (error) {
-      this.#listServed()[0]?.warn(`the last report failed, so the latest calls are not counted: ${describe(error)}`);
+      this.#listAnswered()[0]?.warn(`the last report failed, so the latest calls are not counted: ${describe(error)}`);
     }
   }
 
   /** Returns the last report of a process that is exiting, and can't wait for promises. */
   buildLastReport() {
-    const [integration] = this.#listServed();
+    const [integration] = this.#listAnswered();
     if (!integration) return undefined;
     const request = this.#remote.describePost("instances", this.#buildReport(true), !process.exitCode);
     if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
-    return request && { request, warn: integration.warn.bind(integration) };
+    const fullBody = this.#fields.wholeCalls ? undefined : JSON.stringify(this.#buildReport(true, ALL_OPTIONAL_FIELDS));
+    return request && { request: { ...request, fullBody }, warn: integration.warn.bind(integration) };
   }
 
   /** @param {boolean} isLast */
-  #buildReport(isLast) {
-    const reports = this.#listServed().map((integration) => [
-      integration.name,
-      integration.report(this.#fields, isLast),
-    ]);
-    return { ...this.#identity, integrations: Object.fromEntries(reports) };
+  #buildReport(isLast, fields = this.#fields) {
+    const reports = this.#listServed().map((integration) => [integration.name, integration.report(fields, isLast)]);
+    const integrations = [...this.#followers.values()].map((follower) => follower.integration);
+    const unserved = fields.wholeCalls ? this.#unserved.report(integrations, fields, isLast) : undefined;
+    return { ...this.#identity, integrations: Object.fromEntries(reports), unserved };
   }
 
   async #sendLastReport() {
-    if (!this.#listServed().length) return;
+    if (!this.#listAnswered().length) return;
     const oldFields = this.#fields;
     await this.#send(true);
     // A short job only learns from this answer which fields the registry accepts.
@@ -82,8 +89,8 @@ class Reporter {
   }
 
   async #report() {
-    const servedIntegrations = this.#listServed();
-    if (!servedIntegrations.length) return;
+    const [integration] = this.#listAnswered();
+    if (!integration) return;
     try {
       const seconds = await this.#send();
       this.#isFailing = false;
@@ -91,10 +98,10 @@ class Reporter {
       this.schedule.runWithin(seconds * pickBetween(800, 1_000));
     } catch (error) {
       if (!this.#isFailing && !this.#remote.isClosed) {
-        servedIntegrations[0].warn(`the report failed: ${describe(error)}`);
+        integration.warn(`the report failed: ${describe(error)}`);
       }
       this.#isFailing = true;
-      this.#fields = NO_OPTIONAL_FIELDS;
+      this.#fields = { ...NO_OPTIONAL_FIELDS, mergesUnserved: this.#fields.mergesUnserved };
       this.schedule.pause(this.#backoff.next(getRequestedWaitMs(error)));
       this.reportSoon();
     }
@@ -110,8 +117,26 @@ class Reporter {
       latency: String(reply.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
       attempts: reply.accepts_attempts === true,
       callerTimeouts: reply.accepts_caller_timeouts === true,
+      wholeCalls: reply.accepts_whole_calls === true,
+      mergesUnserved: reply.accepts_whole_calls !== true,
     };
+    if (Array.isArray(reply.warnings)) this.#logOnce(reply.warnings.map(String));
     return Math.min(Math.max(Number(reply.report_every_seconds) || 30, 1), 3_600);
+  }
+
+  /** @param {string[]} warnings */
+  #logOnce(warnings) {
+    for (const warning of warnings) {
+      if (this.#loggedWarnings.has(warning) || this.#loggedWarnings.size >= MAX_WARNINGS) continue;
+      this.#loggedWarnings.add(warning);
+      this.#listAnswered()[0].warn(`the registry left out part of a report: ${warning}`);
+    }
+  }
+
+  /** Reports begin once the registry has answered a request for settings, even if it has none. */
+  #listAnswered() {
+    const followers = [...this.#followers.values()].filter((follower) => follower.isServed || follower.wasMissing);
+    return followers.map((follower) => follower.integration);
   }
 
   #listServed() {

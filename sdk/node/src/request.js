@@ -17,6 +17,7 @@ const UNKNOWN_ORIGIN = "http://unknown.invalid";
  * @property {(url: string) => unknown} [selectAgent] returns the agent that axios uses
  * @property {boolean} [keepsForm] whether the sender, such as a mock of axios, must get a FormData as it is
  * @property {boolean} [hidesRedirects] whether the sender follows redirects, so that a refusal may follow an effect
+ * @property {number} [ownTimeoutMs] the sender's own timeout, if it shows one
  * @property {string} [retrySign] what shows that a library has repeated the request
  */
 

@@ -11,6 +11,7 @@ const {
   isFetchAdapter,
   readBody,
   readHeaders,
+  readOwnTimeoutMs,
   selectAgent,
 } = require("./axios.js");
 const { isPipedForm, pipeToStream } = require("./bodies.js");
@@ -110,6 +111,7 @@ class SignedCall {
       signal: config.signal,
       stream: config.responseType === "stream",
       hidesRedirects: config.maxRedirects !== 0 || isFetchAdapter(this.#axios, this.#adapter, config),
+      ownTimeoutMs: readOwnTimeoutMs(config),
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) => selectAgent(config, url),
       keepsForm: this.#adapter.adapterName !== "http",
