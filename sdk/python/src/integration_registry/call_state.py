@@ -8,6 +8,7 @@ from functools import lru_cache
 
 import httpx
 
+from .body_progress import BodyProgress
 from .calls import Answered, Failed, Send, Verdict, counts_as_failure, judge_cancellation
 from .settings import NO_LIMIT_MS, Contract
 
@@ -32,12 +33,14 @@ class RedirectChain:
 
     session: object
     ends_at: float = math.inf
+    started_at: float = math.inf
 
-    def take_deadline(self) -> float:
-        ends_at, self.ends_at = self.ends_at, math.inf
-        return ends_at
+    def pass_times_to(self, call: "CallState") -> None:
+        call.chain_started_at, call.latest_end = self.started_at, self.ends_at
+        self.started_at = self.ends_at = math.inf
 
     def note_redirect(self, call: "CallState") -> None:
+        self.started_at = min(call.started_at, call.chain_started_at)
         if call.has_total_time:
             self.ends_at = call.ends_at
 
@@ -66,18 +69,37 @@ class CallState:
     is_rejected: bool = False
     is_redirected: bool = False
     """Whether the last response says that the request must go elsewhere. A 303 follows a request that was handled."""
+    chain_started_at: float = math.inf
+    """The start of the first call whose redirects led to this one."""
+    was_retried: bool = False
+    is_cancelled: bool = False
+    body: BodyProgress | None = None
+    """The last response's body, if it is streamed."""
+    own_timeout_s: float | None = None
+    """The client's own total timeout, or else that for reads."""
+    expired_timeout_s: float | None = None
+    """The client's own timeout, if that has ended the last attempt."""
 
     def finish(self, verdict: Verdict) -> None:
+        self.was_retried |= verdict.attempts > 1
         self.is_rejected = isinstance(verdict.result, Failed) and verdict.result.problem == "not_sent"
         self.last_result = None if self.is_rejected else verdict.result
 
     def cancel(self, attempt: Send) -> None:
         assert self.contract
+        self.expired_timeout_s = attempt.expired_timeout_s
         self.last_result = judge_cancellation(self.contract, attempt, time.monotonic()) or self.last_result
 
-    def end_attempt(self, result: Answered | Failed) -> None:
+    def interrupt(self, error: BaseException) -> None:
+        """Note why the caller gets no response. Cancellations of all kinds are no `Exception`."""
+        self.body = None
+        if not isinstance(error, Exception):
+            self.is_cancelled, self.expired_timeout_s = True, None
+
+    def end_attempt(self, attempt: Send, result: Answered | Failed) -> None:
         """Keep a failure, which is the call's outcome if the caller gives up before the next result."""
         assert self.contract
+        self.expired_timeout_s = attempt.expired_timeout_s
         self.last_result = result if counts_as_failure(self.contract, result) else None
 
     @property

@@ -53,6 +53,8 @@ class Send:
     has_headers: bool = False
     has_timed_out: bool = False
     """Whether a cancellation is known to be the client's own timeout."""
+    expired_timeout_s: float | None = None
+    """The client's own timeout, if that has ended the attempt."""
 
     def start(self, now: float) -> None:
         """Begin the attempt anew, because the time until now was the client's own."""

@@ -80,6 +80,8 @@ class Follower:
         self.integration, self._instance = integration, instance
         self._mode = mode
         self.held = held
+        self.known_contracts = set(held.settings.contracts if held else ())
+        """The contracts that this process has ever had settings for."""
         self.refusal: Refusal | None = None
         self.problem: str | None = None
         """Why the last request returned no settings, or None if it did."""
@@ -313,6 +315,7 @@ class Follower:
     def hold(self, held: Held) -> None:
         with self._switching:
             before = self.held
+            self.known_contracts.update(held.settings.contracts)
             self.held, self.applied_at = held, datetime.now(UTC)
             self._overridden, self._override_ends_at = None, math.inf
         log.info("%s: obeying release %d (%s)", self.integration, held.settings.release, held.source)

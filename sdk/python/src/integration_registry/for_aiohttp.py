@@ -17,6 +17,7 @@ from aiohttp.tracing import Trace
 from yarl import URL
 
 from . import errors
+from .aiohttp_body import watch_body
 from .bodies import take_fingerprint
 from .call_state import REDIRECT_CHAIN, CallState, RedirectChain
 from .calls import Answered, Failed, Send
@@ -168,11 +169,14 @@ async def _apply_policy(
         if isinstance(payload, AsyncIterablePayload) and policy.keeps_body(base_url, request.method, request.url):
             await payload.as_bytes()  # keeps the body for further attempts
     chain = REDIRECT_CHAIN.get() or RedirectChain(request.session)
-    call = CallState(base_url, is_streamed=True, expects_redirects=True, latest_end=chain.take_deadline())
+    call = CallState(base_url, is_streamed=True, expects_redirects=True)
+    chain.pass_times_to(call)
     exchange = _Exchange(request, handler, payloads, is_full=policy.is_full)
     request.exchange, request.follows_settings = exchange, True
     try:
         await policy.run_async(call, exchange, exchange.attempt)
+        if exchange.response is not None:
+            call.body = watch_body(exchange.response, exchange.own_timeout)
     except BaseException as error:
         exchange.discard()
         if type(error) in _OWN_ERRORS:
@@ -182,6 +186,7 @@ async def _apply_policy(
         raise
     finally:
         request.exchange = None
+        call.own_timeout_s = exchange.own_timeout.total or exchange.own_timeout.sock_read
         policy.rules.observe(call)
     if exchange.error is not None:
         raise exchange.error
@@ -194,6 +199,7 @@ async def _apply_policy(
 
 class _Exchange(Exchange):
     response: ClientResponse | None = None
+    own_timeout = aiohttp.ClientTimeout()
 
     def __init__(
         self, request: ClientRequest, handler: ClientHandlerType, payloads: list[Payload], *, is_full: bool
@@ -238,9 +244,17 @@ class _Exchange(Exchange):
         if not self._timeout.expired():
             self._timeout.reschedule(asyncio.get_running_loop().time() + seconds)
 
+    def _find_expired_timeout(self, error: TimeoutError) -> float | None:
+        timeout = self.own_timeout
+        if isinstance(error, aiohttp.ConnectionTimeoutError):
+            return min(filter(None, (timeout.connect, timeout.sock_connect, timeout.total)), default=None)
+        return timeout.sock_read if isinstance(error, aiohttp.SocketTimeoutError) else timeout.total
+
     def _fail(self, error: Exception) -> Failed:
         self.error = error
         is_ours = self._timeout.expired()
+        if not is_ours and isinstance(error, TimeoutError):
+            self._command.expired_timeout_s = self._find_expired_timeout(error)
         if not is_ours and not isinstance(error, aiohttp.ClientError):
             # That ends the call like a cancellation.
             self._command.has_timed_out = True
@@ -286,6 +300,7 @@ _NO_RECEIVERS.freeze()
 def _connect(connect: Any, req: Any, traces: list[Trace], timeout: aiohttp.ClientTimeout) -> Any:
     """The names are aiohttp's. Other sessions may use the same connector."""
     if exchange := getattr(req, "exchange", None):
+        exchange.own_timeout = timeout
         traces = [*traces, _QueueTrace(req.session, _NO_RECEIVERS, SimpleNamespace(exchange=exchange))]
     return connect(req, traces=traces, timeout=timeout)
 

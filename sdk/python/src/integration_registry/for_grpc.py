@@ -327,7 +327,7 @@ def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata
         if not errors.HAS_WIDE_TYPES:
             raise
         raise NoSettings(str(error), grpc.StatusCode.UNAVAILABLE) from error
-    call = CallState("", contract=contract)
+    call = CallState("", contract=contract, own_timeout_s=timeout)
     metadata, has_key = _complete_metadata(list(caller_metadata or ()), outlet, contract)
     caller_ends_at = math.inf if timeout is None else call.started_at + timeout
     ends_at = min(call.ends_at, caller_ends_at)
@@ -347,14 +347,19 @@ def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata
                 is_callers = caller_ends_at - command.started_at <= command.read_s + 1e-6
                 is_excused = is_callers and time.monotonic() >= caller_ends_at - DEADLINE_SLACK_S
                 outcome = _read_outcome(code, trailers, is_excused=is_excused)
-                call.end_attempt(outcome)
+                if is_excused and isinstance(outcome, Failed):
+                    command.expired_timeout_s = timeout
+                call.end_attempt(command, outcome)
                 command = commands.send(outcome)
             else:
                 assert isinstance(command, Wait)
                 yield command
                 command = next(commands)
     except StopIteration as end:
-        call.last_result = end.value.result
+        call.finish(end.value)
+    except GeneratorExit as cancellation:
+        call.interrupt(cancellation)
+        raise
     except errors.PolicyError as error:
         call.is_rejected = True
         is_open = isinstance(error, errors.CircuitOpen)

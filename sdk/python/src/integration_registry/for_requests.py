@@ -26,6 +26,7 @@ from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .requests_errors import AttemptTimeout, BrokenBody, widen_stream_errors
 from .settings import limit_or_none
 from .stacked_retries import warn_of_retries
+from .urllib3_body import watch_body
 from .urllib3_deadline import TIMER, SignedTimer, Timer, add_deadlines, has_own_retries
 
 __all__ = ["CircuitOpen", "LimitReached", "LiveSession"]
@@ -152,7 +153,7 @@ class _PolicyAdapter(BaseAdapter):
             if has_own_retries(self._adapter) and (policy.is_full or policy.rules.contract().has_retries):
                 warn_of_retries(policy.rules.line, "its adapter has max_retries")
         call = CallState(self._find_base_url(request), is_streamed=stream, expects_redirects=True)
-        call.latest_end = self._chain.take_deadline()
+        self._chain.pass_times_to(call)
         send = partial(self._adapter.send, stream=stream, verify=verify, cert=cert, proxies=proxies)
         call.has_hooks = bool(request.hooks.get("response"))
         exchange = _Exchange(request, send, timeout, call, policy, has_deadlines=isinstance(self._adapter, HTTPAdapter))
@@ -247,6 +248,8 @@ class _Exchange(Exchange):
             self.response, response.request = response, self._request
             command.has_headers = True
             timer.is_streamed = self._call.is_streamed
+            if self._call.is_streamed and not response.is_redirect:
+                self._call.body = watch_body(response.raw, timer)
             # requests follows a redirect even if its body is broken.
             if not self._call.is_streamed and not response.is_redirect:
                 response.content  # noqa: B018 - a body that breaks off fails the attempt
@@ -260,6 +263,7 @@ class _Exchange(Exchange):
             return self._fail(error, timer)
         finally:
             TIMER.reset(token)
+            self._call.own_timeout_s = timer.caller_read_s
         assert self.response is not None
         return read_answer(self.response.status_code, self.response.headers)
 
@@ -298,6 +302,8 @@ class _Exchange(Exchange):
             self.error = BrokenBody(*error.args, request=self._request)
         causes = list(_iter_causes(error))
         if isinstance(error, requests.ConnectTimeout):
+            if timer.is_connect_timeout_callers:
+                timer.command.expired_timeout_s = timer.caller_connect_s
             return Failed("unreachable", timer.is_connect_timeout_callers)
         if isinstance(error, ProxyError) and not timer.has_sent:
             return Failed("unreachable")
@@ -308,6 +314,8 @@ class _Exchange(Exchange):
         if not any(isinstance(cause, _TIMEOUTS) for cause in causes):
             return Failed("broken")
         is_callers = timer.is_last_timeout_callers and time.monotonic() < timer.command.ends_at
+        if is_callers:
+            timer.command.expired_timeout_s = timer.last_caller_timeout_s
         is_ours = not is_callers and limit_or_none(timer.command.read_s) is not None
         if is_ours and not isinstance(error, requests.Timeout):
             self.error = AttemptTimeout(*error.args, request=self._request)

@@ -18,9 +18,10 @@ from .call_state import CallState
 from .calls import Answered
 from .client import AsyncClient, Client, async_connections, connections
 from .credentials import Credentials
+from .durations import Durations
 from .errors import NoSettings
 from .follower import Follower
-from .line import Line
+from .line import Line, UnservedContract
 from .listeners import Listener, Listeners
 from .policy import Policy
 from .remote import Remote
@@ -45,17 +46,31 @@ class Outlet:
 
     def __init__(self, integration: "Integration", name: str, clock: Callable[[], float]) -> None:
         self.integration, self.name = integration, name
-        self.line = Line(name, clock, integration.registry.report_soon)
-        self.stats = Stats(clock)
+        self.reset_counts(clock)
         self.mode = integration.registry.mode
         self._blank_contract = Contract(name, timeouts=NO_TIMEOUTS, errors=(_REFRESH_TOKEN,))
         self._has_warned_of_name = False
+        self._unserved_contract = UnservedContract(name, timeouts=NO_TIMEOUTS, errors=(_REFRESH_TOKEN,))
+
+    def reset_counts(self, clock: Callable[[], float]) -> None:
+        self.line = Line(self.name, clock, self.integration.registry.report_soon)
+        self.stats = Stats(clock)
+        self._durations, self._unserved_durations = Durations(), Durations()
+        self.has_unserved_calls = False
+        self.merges_unserved_calls = False
+        """Whether an older registry has got them among `counters`. They then stay there, so that no total falls."""
+
+    @property
+    def is_unserved(self) -> bool:
+        return self.mode == "signed" and self.name not in self.integration._follower.known_contracts
 
     def contract(self) -> Contract:
         """Return the contract's current settings."""
         if self.mode != "full":
             settings = self._find_signed_settings()
-            return settings.contracts[self.name] if settings else self._blank_contract
+            if settings:
+                return settings.contracts[self.name]
+            return self._unserved_contract if self.is_unserved else self._blank_contract
         contract = self.integration.settings.contracts.get(self.name)
         if contract is None:
             names = ", ".join(sorted(self.integration.settings.contracts)) or "none"
@@ -76,6 +91,7 @@ class Outlet:
         if current and self.name not in current.settings.contracts:
             self.line.count_call(failed=True)
             self.stats.note("not_sent", failed=True, seconds=0.0)
+            self._durations.add_call(CallState("", started_at=0.0), 0.0, failed=True)
 
     def tracing(self) -> Tracing:
         settings = self.integration.settings if self.mode == "full" else self._find_signed_settings()
@@ -115,15 +131,25 @@ class Outlet:
         """Count a call that has ended."""
         if call.contract is None:
             return
+        durations = self._durations
+        if isinstance(call.contract, UnservedContract):
+            durations = self._unserved_durations
+            if not self.has_unserved_calls:
+                self.has_unserved_calls = True
+                self.integration.registry.report_soon()
         if call.is_rejected:
-            self.line.count_rejection()
+            self.line.count_rejection(call.contract)
+        elif call.last_result is None:
+            durations.add_unfinished_call(call)
         if call.last_result is None:
             self.stats.note("not_sent", failed=True, seconds=None)
             return
         failed = call.has_failed
-        self.line.count_call(failed=failed)
+        now = time.monotonic()
+        self.line.count_call(call.contract, failed=failed)
+        durations.add_call(call, now, failed=failed)
         outcome = str(call.last_result.status) if isinstance(call.last_result, Answered) else call.last_result.problem
-        self.stats.note(outcome, failed=failed or outcome == "429", seconds=time.monotonic() - call.started_at)
+        self.stats.note(outcome, failed=failed or outcome == "429", seconds=now - call.started_at)
         if call.has_unexpected_redirect:
             log.warning("%s answered %s, and the redirect was not followed: the call has failed", self.name, outcome)
 
@@ -135,12 +161,23 @@ class Outlet:
             breaker["caller_timeout_ms"] = timeout_ms
         return breaker
 
-    def report_counters(self, *, latency: bool, attempts: bool) -> dict[str, Any]:
-        counters: dict[str, Any] = self.line.counters()
+    def report_counters(
+        self, *, latency: bool, attempts: bool, whole_calls: bool = False, is_last: bool = False, unserved: bool = False
+    ) -> dict[str, Any]:
+        """Durations are read before the calls, so that a call that ends meanwhile can't make them too many."""
+        durations = self._unserved_durations if unserved else self._durations
+        counters: dict[str, Any] = {}
+        if whole_calls:
+            counters["whole_calls"] = durations.report_whole_calls(is_last=is_last)
+        if latency:
+            counters["latency"] = durations.report_latency()
+        body_problems = durations.report_body_problems()
+        counters |= self.line.report_counters(unserved=unserved)
+        _add_totals(counters, body_problems)
         if not attempts:
             del counters["attempts"], counters["failed_attempts"]
-        if latency:
-            counters["latency"] = self.stats.latency()
+        if self.merges_unserved_calls and not unserved:
+            _add_totals(counters, self.report_counters(latency=latency, attempts=attempts, unserved=True))
         return counters
 
 
@@ -278,8 +315,7 @@ class Integration:
         self._lock = threading.Lock()
         self._resolved.clear()  # the parent process reports these
         for outlet in self._outlets.values():
-            outlet.line = Line(outlet.name, self._clock, self.registry.report_soon)
-            outlet.stats = Stats(self._clock)
+            outlet.reset_counts(self._clock)
 
     def wait_for_answer(self, seconds: float) -> bool:
         """Wait for the first response or failure of the registry, and return whether it came in time."""
@@ -294,11 +330,17 @@ class Integration:
 
     @property
     def is_served(self) -> bool:
-        """Whether the registry serves this integration to the token. It accepts no reports about others."""
+        """Whether the registry serves this integration to the token. Others are only reported as `unserved`."""
         return self._follower.last_answer_at is not None
 
     def report(
-        self, *, latency: bool = False, attempts: bool = False, caller_timeouts: bool = False, is_last: bool = False
+        self,
+        *,
+        latency: bool = False,
+        attempts: bool = False,
+        caller_timeouts: bool = False,
+        whole_calls: bool | None = None,
+        is_last: bool = False,
     ) -> dict[str, Any]:
         """Return this integration's part of the report. Older registries refuse the optional fields."""
         follower = self._follower
@@ -308,6 +350,7 @@ class Integration:
         breakers, shares = {}, {}
         outlets = self._list_reported_outlets(contracts)
         for outlet in outlets:
+            outlet.merges_unserved_calls |= whole_calls is False and outlet.has_unserved_calls
             if outlet.name in contracts:
                 breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name], caller_timeouts=caller_timeouts)
                 if contracts[outlet.name].has_shared_limits:
@@ -318,7 +361,13 @@ class Integration:
             "applied_at": iso(follower.applied_at) if settings and follower.applied_at else None,
             "refused": follower.refusal and {"release": follower.refusal.release, "reason": follower.refusal.reason},
             "breakers": breakers,
-            "counters": {outlet.name: outlet.report_counters(latency=latency, attempts=attempts) for outlet in outlets},
+            "counters": {
+                outlet.name: outlet.report_counters(
+                    latency=latency, attempts=attempts, whole_calls=bool(whole_calls), is_last=is_last
+                )
+                for outlet in outlets
+                if outlet.merges_unserved_calls or not outlet.is_unserved
+            },
             **({"shares": shares} if shares else {}),
         }
 
@@ -333,6 +382,16 @@ class Integration:
             answer = answers.get(outlet.name) if isinstance(answers, dict) else None
             if isinstance(answer, dict):
                 outlet.line.accept_share(answer)
+
+
+def _add_totals(totals: dict[str, Any], additions: dict[str, Any]) -> None:
+    for name, addition in additions.items():
+        if isinstance(addition, dict):
+            _add_totals(totals[name], addition)
+        elif isinstance(addition, list):
+            totals[name] = [sum(counts) for counts in zip(totals[name], addition, strict=True)]
+        else:
+            totals[name] += addition
 
 
 def _build_endpoint_getter(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:

@@ -18,6 +18,12 @@ from .short_attempts import ShortAttempts
 from .trials import Trials
 
 
+class UnservedContract(Contract):
+    """The blank settings of a contract that this process has never had any for. Its calls are counted apart."""
+
+    __slots__ = ()
+
+
 @dataclass(slots=True)
 class Counters:
     """Totals since the process started. A call counts once, with the outcome that its caller got."""
@@ -44,7 +50,7 @@ class Line:
         self._limiter = Limiter()
         self._retry_account = RetryAccount()
         self._open_attempts = 0
-        self._counters = Counters()
+        self._counters, self._unserved_counters = Counters(), Counters()
         self._queue: deque[Ticket] = deque()
         self._awaited_limit, self._room_at = "", 0.0
         """What the first ticket of the queue waits for."""
@@ -78,8 +84,9 @@ class Line:
             if is_first and contract.retry_budget:
                 self._retry_account.count_call(now)
             self._open_attempts += 1
-            self._counters.attempts += 1
-            self._counters.retries += not is_first
+            counters = self._select_counters(contract)
+            counters.attempts += 1
+            counters.retries += not is_first
             if permit.is_trial:
                 self._trials.start(now)
             return permit
@@ -128,8 +135,9 @@ class Line:
             self._breaker.record(permit, failed, contract.breaker, now, seconds)
             after = self._breaker.last_state
             self._open_attempts -= 1
-            self._counters.failed_attempts += bool(failed)
-            self._counters.timeouts += isinstance(result, Failed) and result.problem == "timeout"
+            counters = self._select_counters(contract)
+            counters.failed_attempts += bool(failed)
+            counters.timeouts += isinstance(result, Failed) and result.problem == "timeout"
             if after != "half_open":
                 self._trials.finish()
             elif permit.is_trial and failed is None and contract.breaker:
@@ -167,14 +175,15 @@ class Line:
         with self._lock:
             self._limiter.share.accept(answer, self._clock())
 
-    def count_call(self, *, failed: bool) -> None:
+    def count_call(self, contract: Contract | None = None, *, failed: bool) -> None:
         with self._lock:
-            self._counters.calls += 1
-            self._counters.failures += failed
+            counters = self._select_counters(contract)
+            counters.calls += 1
+            counters.failures += failed
 
-    def count_rejection(self) -> None:
+    def count_rejection(self, contract: Contract | None = None) -> None:
         with self._lock:
-            self._counters.rejected += 1
+            self._select_counters(contract).rejected += 1
 
     def breaker(self, contract: Contract) -> tuple[State, float]:
         """Return the state of the circuit breaker under these settings, and its duration in seconds."""
@@ -184,5 +193,13 @@ class Line:
         return state, now - since
 
     def counters(self) -> dict[str, int]:
+        """Return the totals of all calls, with or without settings."""
+        unserved = self.report_counters(unserved=True)
+        return {name: count + unserved[name] for name, count in self.report_counters(unserved=False).items()}
+
+    def report_counters(self, *, unserved: bool) -> dict[str, int]:
         with self._lock:
-            return asdict(self._counters)
+            return asdict(self._unserved_counters if unserved else self._counters)
+
+    def _select_counters(self, contract: Contract | None) -> Counters:
+        return self._unserved_counters if isinstance(contract, UnservedContract) else self._counters

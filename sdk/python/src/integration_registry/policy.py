@@ -104,6 +104,7 @@ class Policy:
             while True:
                 result: Result = None
                 if isinstance(command, Send):
+                    call.body = None
                     if credentials:
                         command.is_queued = True
                         signed = exchange.copy_for_credentials()
@@ -114,7 +115,7 @@ class Policy:
                     except BaseException:
                         call.cancel(command)
                         raise
-                    call.end_attempt(result)
+                    call.end_attempt(command, result)
                 elif isinstance(command, Wait):
                     sleep(command)
                 elif credentials and signed:
@@ -123,6 +124,9 @@ class Policy:
         except StopIteration as end:
             verdict: Verdict = end.value
             return verdict
+        except BaseException as error:
+            call.interrupt(error)
+            raise
         finally:
             commands.close()
 
@@ -135,6 +139,7 @@ class Policy:
             while True:
                 result: Result = None
                 if isinstance(command, Send):
+                    call.body = None
                     if credentials:
                         command.is_queued = True
                         signed = exchange.copy_for_credentials()
@@ -146,7 +151,7 @@ class Policy:
                     except BaseException:
                         call.cancel(command)
                         raise
-                    call.end_attempt(result)
+                    call.end_attempt(command, result)
                 elif isinstance(command, Wait):
                     await sleep_async(command)
                 elif credentials and signed:
@@ -156,6 +161,9 @@ class Policy:
         except StopIteration as end:
             verdict: Verdict = end.value
             return verdict
+        except BaseException as error:
+            call.interrupt(error)
+            raise
         finally:
             commands.close()
 

@@ -21,7 +21,7 @@ from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
 from .errors import NoSettings
 from .follower import Follower, Keys, Replaced
-from .integration import Integration, Outlet
+from .integration import MAX_CONTRACT_NAME_LENGTH, MAX_REPORTED_CONTRACTS, Integration, Outlet
 from .listeners import Listeners
 from .modes import choose_mode
 from .remote import Away, CaughtUp, Remote, Unauthorized, connecting
@@ -117,6 +117,8 @@ class Registry(forks.ForkAware):
         self._wake, self._report_due, self._stream_wake = threading.Event(), threading.Event(), threading.Event()
         self._reconnection = Reconnection(self._random)
         self._refused_stream_token: FileState | None = None
+        self._unserved_outlets: list[Outlet] = []
+        self._has_warned_of_unserved = False
 
     def integration(self, name: str, *, wait_s: float = 2.0) -> Integration:
         """Return an integration as soon as it has settings.
@@ -202,6 +204,7 @@ class Registry(forks.ForkAware):
         """Return the report about this process."""
         optional_fields = self._get_optional_fields()
         integrations = [integration for integration in self.integrations() if integration.is_served]
+        unserved = self._report_unserved() if optional_fields["whole_calls"] else {}
         return {
             "instance": self.instance,
             "sdk": SDK,
@@ -210,7 +213,38 @@ class Registry(forks.ForkAware):
                 integration.name: integration.report(**optional_fields, is_last=self._stop.is_set())
                 for integration in integrations
             },
+            **({"unserved": unserved} if unserved else {}),
         }
+
+    def _list_unserved_outlets(self) -> list[Outlet]:
+        outlets = [outlet for integration in self.integrations() for outlet in integration.outlets()]
+        return [outlet for outlet in outlets if outlet.has_unserved_calls and not outlet.merges_unserved_calls]
+
+    def _report_unserved(self) -> dict[str, dict[str, Any]]:
+        unserved: dict[str, dict[str, Any]] = {}
+        for outlet in filter(self._admit_unserved, self._list_unserved_outlets()):
+            unserved.setdefault(outlet.integration.name, {})[outlet.name] = outlet.report_counters(
+                latency=self._remote.takes_latency,
+                attempts=self._remote.takes_attempts,
+                whole_calls=True,
+                is_last=self._stop.is_set(),
+                unserved=True,
+            )
+        return unserved
+
+    def _admit_unserved(self, outlet: Outlet) -> bool:
+        """Return whether reports have room for these names. Those that were reported once keep their place."""
+        if outlet in self._unserved_outlets:
+            return True
+        name = outlet.integration.name
+        is_short = max(len(name), len(outlet.name)) <= MAX_CONTRACT_NAME_LENGTH
+        if name and is_short and len(self._unserved_outlets) < MAX_REPORTED_CONTRACTS:
+            self._unserved_outlets.append(outlet)
+            return True
+        if not self._has_warned_of_unserved:
+            self._has_warned_of_unserved = True
+            log.warning("some calls without settings are not reported: their names are too many, too long or empty")
+        return False
 
     def turn(self) -> float:
         """Send all requests that are due, and return the seconds until the next one. Called in a loop."""
@@ -394,11 +428,12 @@ class Registry(forks.ForkAware):
 
     def _report(self) -> None:
         every_s, backoff = REPORT_S, Backoff(self._random)
+        is_first = True
         while not self._stop.is_set():
             self._report_due.wait(every_s * self._random.uniform(0.8, 1))
             if self._stop.wait(GATHER_S):
                 break
-            if self._is_away() or not any(integration.is_served for integration in self.integrations()):
+            if self._is_away() or not self._can_report():
                 self._stop.wait(AWAY_S)
                 continue
             self._report_due.clear()
@@ -406,6 +441,9 @@ class Registry(forks.ForkAware):
             try:
                 every_s = self._send_report()
                 backoff.record_success()
+                if is_first and self._list_unserved_outlets():
+                    self.report_soon()  # only the first answer says how to report their calls
+                is_first = False
                 continue
             except Away as error:
                 retry_after_s = error.retry_after_s
@@ -418,11 +456,19 @@ class Registry(forks.ForkAware):
             self._stop.wait(backoff.record_failure(retry_after_s))
         self._send_last_report()
 
-    def _get_optional_fields(self) -> dict[str, bool]:
+    def _can_report(self) -> bool:
+        """A process to which nothing is served reports too, once the registry has answered and accepts its token."""
+        return any(integration.is_served for integration in self.integrations()) or any(
+            follower.answered.is_set() and not follower.is_away and not follower.is_refused
+            for follower in self._list_followers()
+        )
+
+    def _get_optional_fields(self) -> dict[str, Any]:
         return {
             "latency": self._remote.takes_latency,
             "attempts": self._remote.takes_attempts,
             "caller_timeouts": self._remote.takes_caller_timeouts,
+            "whole_calls": self._remote.takes_whole_calls,
         }
 
     def _send_report(self) -> float:
@@ -435,13 +481,14 @@ class Registry(forks.ForkAware):
         return every_s
 
     def _send_last_report(self) -> None:
-        if not any(integration.is_served for integration in self.integrations()):
+        if not self._can_report():
             return
         optional_fields = self._get_optional_fields()
         try:
             self._send_report()
             # A short job only learns from this answer which fields the registry accepts.
-            if self._get_optional_fields() != optional_fields:
+            changes = dict(self._get_optional_fields().items() - optional_fields.items())
+            if any(changes.values()) or (changes and self._list_unserved_outlets()):
                 self._send_report()
         except Exception as error:
             log.warning("the last report was not taken, so the latest calls are not counted: %s", error)

@@ -1,6 +1,7 @@
 """HTTP requests to the registry: settings, keys, hints and reports."""
 
 import contextlib
+import logging
 import socket
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping
@@ -21,10 +22,13 @@ from .stats import BUCKETS_MS
 from .tokens import NoToken, Token
 from .wire import DeadlineTransport, ending_at
 
+log = logging.getLogger("integration_registry")
+
+MAX_WARNINGS = 100
 TIMEOUT = httpx.Timeout(5.0, connect=3.0)
 FEATURES = (
     "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
-    "grants, calendar-day"
+    "grants, calendar-day, whole-calls"
 )
 LONGEST_S = 10.0
 # The maximum silence of the stream, in seconds. The registry sends at least a comment every 15 seconds.
@@ -90,6 +94,9 @@ class Remote(forks.ForkAware):
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
         self.takes_attempts = self.takes_caller_timeouts = False
         """The same for the number of attempts, and for the timeouts of callers."""
+        self.takes_whole_calls: bool | None = None
+        """The same for `whole_calls` and `unserved`. None unless the last report was accepted."""
+        self._logged_warnings: set[str] = set()
         self.shares: dict[str, Any] = {}
         """The shares of limits in the answer to the last report, by integration and contract."""
         # No compression, because proxies that compress responses remove or change the ETag.
@@ -193,6 +200,7 @@ class Remote(forks.ForkAware):
         features = f"{self.features}, last-report" if has_ended else self.features
         response = self._post("api/v1/instances", document, features)
         self.takes_latency = self.takes_attempts = self.takes_caller_timeouts = False
+        self.takes_whole_calls = None
         self.shares = {}
         if response.status_code != 200:
             raise Away(f"{response.status_code} to a report: {response.text[:300]}")
@@ -201,10 +209,18 @@ class Remote(forks.ForkAware):
             self.takes_latency = answer.get("latency_buckets_ms") == list(BUCKETS_MS)
             self.takes_attempts = answer.get("accepts_attempts") is True
             self.takes_caller_timeouts = answer.get("accepts_caller_timeouts") is True
+            self.takes_whole_calls = answer.get("accepts_whole_calls") is True
+            self._log_warnings(answer.get("warnings"))
             self.shares = dict(answer.get("shares") or {})
             return min(max(float(answer["report_every_seconds"]), 1.0), 3_600.0)
         except (Unusable, KeyError, TypeError, ValueError):
             return 30.0
+
+    def _log_warnings(self, warnings: object) -> None:
+        for warning in map(str, warnings if isinstance(warnings, list) else ()):
+            if warning not in self._logged_warnings and len(self._logged_warnings) < MAX_WARNINGS:
+                self._logged_warnings.add(warning)
+                log.warning("the registry left out part of a report: %s", warning)
 
     def resolved(self, integration: str, attempts: list[int]) -> None:
         """Report which redriven messages were processed. The registry ignores unknown ones."""

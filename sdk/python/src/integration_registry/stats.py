@@ -5,7 +5,6 @@ from bisect import bisect_left
 from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
 RATE_WINDOW_S = 300
@@ -59,11 +58,6 @@ class Stats:
             failed = sum(second[2] for second in self._seconds)
             percent = 100 * failed / calls if calls else 0.0
             return StatsSnapshot(dict(self._outcomes), tuple(self._buckets), self._sum_ms, percent)
-
-    def latency(self) -> dict[str, Any]:
-        """Return the totals for the report to the registry."""
-        with self._lock:
-            return {"buckets": list(self._buckets), "sum_ms": round(self._sum_ms)}
 
     def _drop_expired(self, now: int) -> None:
         while self._seconds and self._seconds[0][0] <= now - RATE_WINDOW_S:

@@ -9,9 +9,11 @@ import anyio
 import httpx
 
 from . import spans
+from .body_progress import BodyProgress
 from .call_state import CALL, CallState
 from .calls import Answered, Failed, Send, Verdict
 from .errors import OutOfTime
+from .httpx_body import AsyncWatchedStream, WatchedStream
 from .policy import Exchange, Policy, read_answer
 from .routes import Routes
 from .settings import NO_LIMIT_MS, limit_or_none
@@ -143,6 +145,7 @@ class _Exchange(Exchange):
         self._command = command
         assert self.call.contract
         limits = self.call.contract.timeouts
+        self.call.own_timeout_s = self._find_own_timeout("read", limits.read_ms)
         self._timeouts = {
             "connect": self._shorten("connect", command.connect_s, limits.connect_ms),
             "read": self._shorten("read", command.read_s, limits.read_ms),
@@ -152,9 +155,13 @@ class _Exchange(Exchange):
         self._extensions = request.extensions = {**original.extensions, "timeout": self._timeouts, "trace": trace}
         return request
 
-    def _shorten(self, name: str, seconds: float, signed_ms: int = NO_LIMIT_MS) -> float | None:
+    def _find_own_timeout(self, name: str, signed_ms: int) -> float | None:
         caller_s = self._caller_timeouts.get(name)
-        if caller_s is None or (caller_s is DEFAULT_TIMEOUT_S and signed_ms != NO_LIMIT_MS):
+        return None if caller_s is DEFAULT_TIMEOUT_S and signed_ms != NO_LIMIT_MS else caller_s
+
+    def _shorten(self, name: str, seconds: float, signed_ms: int = NO_LIMIT_MS) -> float | None:
+        caller_s = self._find_own_timeout(name, signed_ms)
+        if caller_s is None:
             return limit_or_none(max(0.001, seconds))
         return min(max(0.001, seconds), caller_s)
 
@@ -169,6 +176,11 @@ class _Exchange(Exchange):
         ends_at = self._command.total_ends_at if self.call.is_streamed else self._command.ends_at
         self._timeouts["read"] = self._shorten("read", ends_at - time.monotonic())
 
+    def _watch_body(self, response: httpx.Response, watch: type[WatchedStream | AsyncWatchedStream]) -> None:
+        if self.call.is_streamed and not response.is_closed:
+            self.call.body = BodyProgress()
+            response.stream = watch(response.stream, self.call.body, self._caller_timeouts.get("read"))
+
     def _fail(self, error: httpx.TransportError) -> Failed:
         self.error = error
         if isinstance(error, httpx.PoolTimeout) or self._command.started_at >= self._command.total_ends_at:
@@ -178,6 +190,8 @@ class _Exchange(Exchange):
         name = _TIMEOUT_NAMES.get(type(error))
         is_callers = name is not None and self._timeouts[name] == self._caller_timeouts.get(name)
         is_excused = is_callers and time.monotonic() < self._command.ends_at
+        if name and is_excused:
+            self._command.expired_timeout_s = self._timeouts[name]
         if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
             return Failed("unreachable", is_excused)
         return Failed("timeout" if isinstance(error, httpx.TimeoutException) else "broken", is_excused)
@@ -197,6 +211,7 @@ class _SyncExchange(_Exchange):
                 response = _attach_body(response, b"".join(_iter_body(response, command.ends_at)))
             elif self.call.has_total_time:
                 response.stream = _Deadline(response.stream, command.total_ends_at)
+            self._watch_body(response, WatchedStream)
         except _PROGRAM_ERRORS:
             raise
         except httpx.TransportError as error:
@@ -246,6 +261,7 @@ class _AsyncExchange(_Exchange):
                     response = _attach_body(response, await _read_body(response))
                 elif self.call.has_total_time:
                     response.stream = _AsyncDeadline(response.stream, command.total_ends_at)
+                self._watch_body(response, AsyncWatchedStream)
                 self.response = response
                 return read_answer(response.status_code, response.headers)
         except _PROGRAM_ERRORS:

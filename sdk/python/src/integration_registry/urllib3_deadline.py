@@ -20,6 +20,7 @@ import urllib3
 from requests.adapters import HTTPAdapter
 from urllib3.exceptions import MaxRetryError, ResponseError
 
+from .body_progress import BodyProgress
 from .calls import Send
 from .settings import limit_or_none
 
@@ -33,23 +34,25 @@ class Timer:
 
     def __init__(self, command: Send, caller_timeout: urllib3.Timeout | None) -> None:
         self.command = command
-        self._caller_connect_s = self._caller_read_s = math.inf
+        self.caller_connect_s = self.caller_read_s = math.inf
         if caller_timeout is not None:
             # urllib3 only tells the read timeout of a total time after the connection has begun.
             started_timeout = caller_timeout.clone()
             started_timeout.start_connect()
-            self._caller_connect_s = _read_seconds(started_timeout.connect_timeout)
-            self._caller_read_s = _read_seconds(started_timeout.read_timeout)
-        self.is_connect_timeout_callers = self._caller_connect_s < command.connect_s
-        self.is_last_timeout_callers = self._caller_read_s < command.read_s
+            self.caller_connect_s = _read_seconds(started_timeout.connect_timeout)
+            self.caller_read_s = _read_seconds(started_timeout.read_timeout)
+        self.is_connect_timeout_callers = self.caller_connect_s < command.connect_s
+        self.is_last_timeout_callers = self.caller_read_s < command.read_s
+        self.last_caller_timeout_s = self.caller_read_s
+        self.body: BodyProgress | None = None
         self.is_streamed = self.has_sent = self.has_received = self.was_too_late = False
         has_total = limit_or_none(command.total_ends_at - command.started_at) is not None
         self._stream_ends_at = command.total_ends_at if has_total else math.inf
         command.is_queued = True
 
     def build_timeout(self) -> tuple[float | None, float | None]:
-        connect_s = min(self._caller_connect_s, self.command.connect_s)
-        return limit_or_none(connect_s), limit_or_none(min(self._caller_read_s, self.command.read_s))
+        connect_s = min(self.caller_connect_s, self.command.connect_s)
+        return limit_or_none(connect_s), limit_or_none(min(self.caller_read_s, self.command.read_s))
 
     def limit_connect(self, timeout: Any) -> Any:
         """Return the timeout for a connection that has got this one from its adapter, perhaps for a retry."""
@@ -69,18 +72,19 @@ class Timer:
     def limit_write(self, sock: socket.socket, timeout: object) -> None:
         """urllib3 applies the connect timeout to writes, and that of the settings is too short for an upload."""
         self.has_sent = True
-        self._limit(sock, self._caller_connect_s, self.command.ends_at)
+        self._limit(sock, self.caller_connect_s, self.command.ends_at)
 
     def limit_read(self, sock: socket.socket) -> None:
         ends_at = self._stream_ends_at if self.is_streamed else self.command.ends_at
         if not self.has_received:
             ends_at = min(ends_at, time.monotonic() + self.command.read_s)
-        self._limit(sock, self._caller_read_s, ends_at)
+        self._limit(sock, self.caller_read_s, ends_at)
         self.has_received = True
 
     def _limit(self, sock: socket.socket, caller_s: float, ends_at: float) -> None:
         remaining_s = ends_at - time.monotonic()
         self.is_last_timeout_callers = caller_s < remaining_s
+        self.last_caller_timeout_s = caller_s
         if remaining_s <= 0:
             raise TimeoutError("timed out")
         sock.settimeout(limit_or_none(min(caller_s, remaining_s)))
@@ -90,16 +94,16 @@ class SignedTimer(Timer):
     """Learns the client's own timeouts from its connection, because an adapter may have added a default."""
 
     def limit_connect(self, timeout: Any) -> Any:
-        self._caller_connect_s = _read_seconds(timeout)
-        self.is_connect_timeout_callers = self._caller_connect_s < self.command.connect_s
+        self.caller_connect_s = _read_seconds(timeout)
+        self.is_connect_timeout_callers = self.caller_connect_s < self.command.connect_s
         return super().limit_connect(self.build_timeout()[0])
 
     def limit_write(self, sock: socket.socket, timeout: object) -> None:
-        self._caller_connect_s = _read_seconds(timeout)
+        self.caller_connect_s = _read_seconds(timeout)
         super().limit_write(sock, timeout)
 
     def begin_response(self, sock: socket.socket) -> None:
-        self._caller_read_s = _read_seconds(sock.gettimeout())
+        self.caller_read_s = _read_seconds(sock.gettimeout())
         super().begin_response(sock)
 
 
@@ -211,13 +215,19 @@ class _Reader(io.RawIOBase):
 
     def readinto(self, buffer: Any) -> int:
         self._timer.limit_read(self._sock)
+        if body := self._timer.body:
+            body.note_read(is_waiting=True)
         count: int = self._raw.readinto(buffer)
+        if body:
+            body.note_read()
         return count
 
     def fileno(self) -> int:
         return self._sock.fileno()
 
     def close(self) -> None:
+        if self._timer.body:
+            self._timer.body.is_closed = True
         self._raw.close()
         super().close()
 

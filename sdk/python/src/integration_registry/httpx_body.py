@@ -1,0 +1,52 @@
+"""Follows a streamed body of httpx."""
+
+from collections.abc import AsyncIterator, Iterator
+from typing import Any
+
+import httpx
+
+from .body_progress import BodyProgress
+from .errors import OutOfTime
+
+
+class _Watch:
+    def __init__(self, stream: Any, body: BodyProgress, own_timeout_s: float | None) -> None:
+        self._stream, self._body, self._own_timeout_s = stream, body, own_timeout_s
+
+    def __enter__(self) -> None:
+        self._body.note_read(is_waiting=True)
+
+    def __exit__(self, _: object, error: BaseException | None, traceback: object) -> None:
+        if isinstance(error, Exception):
+            own_timeout_s = None if isinstance(error, OutOfTime) else self._own_timeout_s
+            self._body.fail(has_timed_out=isinstance(error, httpx.TimeoutException), own_timeout_s=own_timeout_s)
+        elif isinstance(error, GeneratorExit):
+            self._body.end()
+        else:
+            self._body.close()
+
+
+class WatchedStream(_Watch, httpx.SyncByteStream):
+    def __iter__(self) -> Iterator[bytes]:
+        with self:
+            for part in self._stream:
+                self._body.note_read()
+                yield part
+                self._body.note_read(is_waiting=True)
+
+    def close(self) -> None:
+        self._body.close()
+        self._stream.close()
+
+
+class AsyncWatchedStream(_Watch, httpx.AsyncByteStream):
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        with self:
+            async for part in self._stream:
+                self._body.note_read()
+                yield part
+                self._body.note_read(is_waiting=True)
+
+    async def aclose(self) -> None:
+        self._body.close()
+        await self._stream.aclose()
