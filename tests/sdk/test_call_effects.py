@@ -2,6 +2,7 @@
 
 import random
 import re
+from contextlib import closing
 
 import httpx
 import pytest
@@ -29,7 +30,7 @@ def draw_calls(*unusual):
 
 @pytest.fixture
 def replay(sdk_integration, provider, change):
-    def sign_and_call(calls, settings):
+    def sign_and_call(calls, settings, stream):
         change(**settings)
         wait_until(lambda: sdk_integration.settings.release == change.newest().number)
         failures = 0
@@ -37,15 +38,17 @@ def replay(sdk_integration, provider, change):
             for replies in calls:
                 provider.will(*replies)
                 try:
-                    failures += client.get("payments").is_error
+                    with closing(client.send(client.build_request("GET", "payments"), stream=stream)) as response:
+                        response.read()
+                    failures += response.is_error
                 except (httpx.TimeoutException, LimitReached):
                     failures += 1
         return failures
 
-    def compare(calls, before, after):
+    def compare(calls, before, after, stream=False):
         """Return the sentences from before the change, and how many more calls failed after it."""
         TrafficDay.objects.all().delete()
-        failures = sign_and_call(calls, NO_REJECTIONS | before)
+        failures = sign_and_call(calls, NO_REJECTIONS | before, stream)
         sdk_integration.registry.report_soon()
         wait_until(lambda: sum(day.calls for day in TrafficDay.objects.all()) == CALLS, 40)
         old = new = change.newest().revision.record
@@ -54,7 +57,7 @@ def replay(sdk_integration, provider, change):
                 new = addresses.replace(new, f"contracts.0.policy.{part}.{name}", value)
         traffic = load_traffic(change.integration, new)
         sentences = {effect.change: effect.sentence for effect in list_effects(traffic, old, new)}
-        return sentences, sign_and_call(calls, after) - failures
+        return sentences, sign_and_call(calls, after, stream) - failures
 
     return compare
 
@@ -78,6 +81,18 @@ def test_shorter_timeouts(replay):
     ]
 
 
+def test_a_shorter_total_with_slow_bodies(replay, sdk_integration):
+    calls = draw_calls(*([Reply(body=b"abcd", drip_s=seconds / 4)] for seconds in (0.51, 0.9, 1.1)))
+    after = {"timeouts": {"total_ms": 800, "read_ms": 800}, "retry": {"attempt_timeout_ms": 800}}
+    sentences, lost = replay(calls, ONE_ATTEMPT, after, stream=True)
+    low, high = read_numbers(
+        "N to N of 16 successful calls took longer than 800 ms", sentences["A shorter total timeout"]
+    )
+    assert 0 < low <= lost <= high < 8
+    sdk_integration.registry.report_soon()
+    wait_until(lambda: sum(day.failures for day in TrafficDay.objects.all()) == lost, 40)
+
+
 def test_a_longer_timeout(replay):
     calls = draw_calls([Reply(after_s=1.0)], [Reply(after_s=2.5)])
     before = {"retry": {"max_retries": 0, "attempt_timeout_ms": 800}}
@@ -86,7 +101,7 @@ def test_a_longer_timeout(replay):
     assert 0 < -lost <= hits < 5
 
 
-@pytest.mark.parametrize(("kept", "bound"), [(0, 9), (1, 4), (2, 3)])
+@pytest.mark.parametrize(("kept", "bound"), [(0, 3), (1, 3), (2, 3)])
 def test_fewer_retries(replay, kept, bound):
     calls = draw_calls(*([503] * failures for failures in (1, 2, 3, 4)))
     sentences, lost = replay(calls, {"retry": {"max_retries": 3}}, {"retry": {"max_retries": kept}})

@@ -286,3 +286,18 @@ def test_an_open_grpc_channel_obeys_a_new_release_within_two_seconds(make_integr
         assert not is_rejected()
         registry.publish(2, circuit_breaker=FORCED_OPEN)
         wait_until(is_rejected, 2)
+
+
+def test_grpc_reports_whole_calls(make_integration, stock, reserve):
+    integration = make_integration()
+    stock.codes = [Code.UNAVAILABLE, 0.05, 2, 2]
+    reserve(integration)
+    with for_grpc.intercept(grpc.insecure_channel(stock.address), integration, "payments-api") as channel:
+        method = channel.unary_unary("/stock.Stock/Reserve")
+        with pytest.raises(grpc.RpcError):
+            method(b"", timeout=0.05)
+        assert method.future(b"").cancel()
+    whole = integration.report(whole_calls=True)["counters"]["payments-api"]["whole_calls"]
+    assert (sum(whole["successes"]), sum(whole["failures"]), whole["rescued"], whole["cancelled"]) == (1, 1, 1, 1)
+    assert (whole["own_timeouts"], whole["own_timeout_ms"]) == (1, 50)
+    assert whole["slowest_success_ms"] >= 50
