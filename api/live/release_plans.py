@@ -96,7 +96,7 @@ def _build_step(state: State, action: Action, environment: Environment, params: 
 def _parse_number(name: str, text: str, limit: int) -> int:
     if not (text.isascii() and text.isdigit() and len(text) <= len(str(limit)) and 1 <= int(text) <= limit):
         fix = "See the list of releases." if name == "to" else f"Write 1 to {limit}."
-        raise ApiError("invalid", errors=[Problem(name, "is not a whole number in its range", fix)])
+        raise ApiError("invalid", errors=[Problem(name, "is missing, or is not a whole number in its range", fix)])
     return int(text)
 
 

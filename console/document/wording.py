@@ -12,7 +12,8 @@ def format_value(node: Node, names: Names) -> str:
     """Return a value as plain text with its unit, or "" if it isn't stated."""
     if node.stored and node.spec.name == "about":
         return node.name_pointer(node.stored)
-    if node.spec.name == "idempotent_by_nature" and node.parent and is_safe_by_nature(node.parent.stored):
+    is_by_nature = node.spec.name == "idempotent_by_nature" and node.stored
+    if is_by_nature and node.parent and is_safe_by_nature(node.parent.stored):
         return "by its nature"
     if node.stored and node.spec.suggestions in MODELS:
         return node.spec.format_value(node.stored, names.get_by_slug(node.spec.suggestions))

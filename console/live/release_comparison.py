@@ -47,7 +47,9 @@ def compare_plan(plan: Plan) -> Difference:
     if before.rollout and plan.step.action == Action.ROLL_BACK_ROLLOUT:
         before = replace(before, revision=before.rollout.revision)
     if plan.objection:
-        after = replace(after, revision=plan.revision, override=None, patch=None)
+        # A step that isn't possible does nothing to an override, so only the versions are compared.
+        before = replace(before, override=None, patch=None)
+        after = replace(before, revision=plan.revision)
     return compare_releases(_to_release(before) if before.revision else None, _to_release(after))
 
 

@@ -248,3 +248,13 @@ def test_the_api_names_what_is_wrong_with_a_question_for_a_plan(installation):
         ("action=begin_override&patch={}", "contracts: is missing"),
     ):
         assert objection in ask(query).json()["objection"]
+
+
+def test_a_rollback_that_is_done_already_shows_no_end_of_the_override(judge, installation):
+    number = installation.fetch("local")["release"]
+    override(judge, "local", forced="open")
+    judge.take("approve", design=SHORTER)
+    judge.take("roll_back", "local", version=0, by="abe")
+    page = read_page(installation, f"{PAGES}/live/roll-back/?environment=local&to={number}")
+    assert "serves 1.0 already" in page
+    assert "no longer forced" not in page

@@ -32,7 +32,7 @@ from registry.models.review.versions import Version
 from registry.services.live import board, pact_status, releases
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan
-from registry.services.live.plans.plan import Plan
+from registry.services.live.plans.plan import Plan, build_overlay
 from registry.services.live.plans.state import Action, Step
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
@@ -93,7 +93,7 @@ def check_plan(plan: Plan, *, is_strict: bool = False) -> list[Check]:
     return [
         *checks,
         _check_tests(integration, revision),
-        _check_circuit_breakers(health, environment),
+        _check_circuit_breakers(health, plan),
         *_check_observed_errors(health, revision, environment),
         _check_alerts(integration, environment),
         _check_synthetic_checks(integration, environment),
@@ -175,13 +175,17 @@ def _check_tests(integration: Integration, revision: Revision) -> Check:
     return Check("tests", "passed", f"All reported tests of {revision.version} passed.")
 
 
-def _check_circuit_breakers(health: Health, environment: Environment) -> Check:
+def _check_circuit_breakers(health: Health, plan: Plan) -> Check:
+    environment = plan.environment
     if not any(reading.breakers for reading in health.readings):
         text = f"No instance in {environment.name} reports its circuit breakers."
         return Check("circuit_breakers", "not_checked", text)
     open_contracts = sorted(reading.contract for reading in health.readings if reading.open_breakers)
     if open_contracts:
         text = f"Open circuit breakers in {environment.name}: {', '.join(open_contracts)}."
+        forced = build_overlay(plan.before).forced
+        if all(forced.get(contract) == "open" for contract in open_contracts):
+            return Check("circuit_breakers", "failed", text, "An override forces them open. End it first.")
         return Check("circuit_breakers", "failed", text, "Wait until the provider responds again.")
     return Check("circuit_breakers", "passed", f"All circuit breakers in {environment.name} are closed.")
 

@@ -2,6 +2,8 @@
 
 import pytest
 
+from registry.design.record import DesignRecord
+from registry.design.rules import check
 from registry.models import Review
 from registry.services.authoring import revisions
 from tests.console.browsing import browse, form
@@ -126,3 +128,13 @@ def test_the_searches_of_the_upgrade_steps_list_the_old_default(catalog, ann, ki
     answer(client, "Idempotency-Key", "header" if kind == "rest" else "nature")
     page = parse(client.get("/search/", {"q": f"{words} in:contracts"}).content)
     assert page.select(f"main a[href^='{DESIGN}']")
+
+
+def test_after_no_an_operations_key_asks_for_no_header():
+    operation = {"name": "pay", "method": "POST", "path": "/payments", "headers": [{"name": "Idempotency-Key"}]}
+    for idempotent in (None, False):
+        record = DesignRecord.model_validate(
+            {"contracts": [{"name": "api", "protocol": "rest", "idempotent": idempotent, "operations": [operation]}]}
+        )
+        codes = [finding.code for finding in check(record)]
+        assert ("idempotency-header-unstated" in codes) == (idempotent is None)

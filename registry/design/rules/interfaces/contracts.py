@@ -129,7 +129,7 @@ def check_idempotency_header(scope: Scope[Contract]) -> MergedResults:
     header, path = scope.part.idempotency_header, "idempotency_header"
     names = list(dict.fromkeys(_iter_idempotency_headers(scope.part)))
     if header is None:
-        if names:
+        if names and scope.part.idempotent is not False:
             message = f"An operation sends {join_words(names)}, but the contract names no idempotency header."
             repair = set_value(f"Use {names[0]}", path, names[0])
             yield "idempotency-header-unstated", path, message, f"State {names[0]}.", repair

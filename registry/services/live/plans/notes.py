@@ -50,10 +50,10 @@ def describe_ending(ending: Ending) -> Note:
     if isinstance(work, Override):
         verb = f"loses values of {join_words(ending.contracts)}" if ending.contracts else "ends"
         return Note(f"{ending.owner.name}’s override in {name} {verb}: “{work.reason}”", ending.reason, True)
-    verb = "ends" if ending.kind == "rollout" else "will not run"
-    return Note(
-        f"{ending.owner.name}’s {ending.kind} of {work.revision.version} in {name} {verb}.", ending.reason, True
-    )
+    subject = f"{ending.owner.name}’s {ending.kind} of {work.revision.version} in {name}"
+    if ending.kind == "rollout":
+        return Note(f"{subject} ends.", ending.reason, True)
+    return Note(f"{subject} will not run.", f"It ends with the reason: “{ending.reason}”", True)
 
 
 def describe_losses(plan: Plan) -> Iterator[Note]:
