@@ -103,7 +103,13 @@ def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
 
 @pytest.mark.parametrize(
     ("values", "minutes", "version"),
-    [({"retries": 0}, 0, 0), ({"retries": 0}, 11, 1), ({"forced": "open"}, 4, 1), ({"forced": "open"}, 6, 0)],
+    [
+        ({"retries": 0}, 0, 0),
+        ({"retries": 0}, 11, 1),
+        ({"forced": "open"}, 4, 1),
+        ({"forced": "open"}, 6, 0),
+        ({"forced": "closed"}, 4, 0),
+    ],
 )
 def test_automatic_rollback_counts_from_the_change_of_version(judge, values, minutes, version):
     judge.take("approve", design=LONGER)
@@ -258,3 +264,10 @@ def test_a_rollback_that_is_done_already_shows_no_end_of_the_override(judge, ins
     page = read_page(installation, f"{PAGES}/live/roll-back/?environment=local&to={number}")
     assert "serves 1.0 already" in page
     assert "no longer forced" not in page
+
+
+def test_a_promotion_that_names_its_version_takes_no_newer_one(judge, installation):
+    judge.take("approve", design=SHORTER)
+    judge.take("approve", design=LONGER)
+    assert installation.post("abe", "releases/promote", environment="staging", revision="1.1").status_code == 409
+    assert installation.read("staging")["version"] == 0
