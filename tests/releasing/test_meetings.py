@@ -271,3 +271,11 @@ def test_a_promotion_that_names_its_version_takes_no_newer_one(judge, installati
     judge.take("approve", design=LONGER)
     assert installation.post("abe", "releases/promote", environment="staging", revision="1.1").status_code == 409
     assert installation.read("staging")["version"] == 0
+
+
+def test_a_schedule_runs_while_its_own_version_is_rolled_out(judge, installation):
+    judge.take("approve", design=SHORTER)
+    judge.take("schedule", "staging", version=1, minutes=3, by="bea")
+    judge.take("start_rollout", "staging", version=1, confirms=True, by="abe")
+    assert judge.take("wait", minutes=4).ended == {("rollout", "staging", "abe")}
+    assert installation.read("staging")["version"] == 1
