@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from registry.delivery.features import GRANTS, ROLLOUTS, SETTINGS
+from registry.delivery.features import GRANTS, ROLLOUTS, SETTINGS, WHOLE_CALLS
 
 PROJECT = Path(__file__).parents[3]
 FEATURES = {ROLLOUTS, GRANTS, *SETTINGS}
@@ -22,11 +22,11 @@ def read_names(path: str, start: str, end: str) -> set[str]:
         ("sdk/python/src/integration_registry/remote.py", "FEATURES =", ")"),
         ("sdk/node/src/remote.js", "FEATURES =", ";"),
         ("sdk/java/core/src/main/java/integrationregistry/Remote.java", "FEATURES =", ";"),
-        ("api/live/instances.py", "what the client obeys:", "."),
+        ("api/live/instances.py", "what the client obeys:", ", the answer says"),
     ],
 )
 def test_the_sdks_and_the_api_name_exactly_the_known_features(path, start, end):
-    assert read_names(path, start, end) == FEATURES
+    assert read_names(path, start, end) == FEATURES | {WHOLE_CALLS}
 
 
 @pytest.mark.parametrize(
