@@ -8,8 +8,8 @@ from functools import cached_property
 from registry.access import scoping
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
-from registry.models import Environment, Integration, Measurement, Review, ReviewedCalls
-from registry.models.monitoring import days
+from registry.models import Environment, Integration, Review, ReviewedCalls
+from registry.models.monitoring import days, measured_calls
 from registry.telemetry.counted_calls import CountedCalls, add_up
 from registry.telemetry.estimates import Estimate, estimate_counted_load, list_estimates
 from registry.telemetry.summary import Summary
@@ -19,7 +19,7 @@ from registry.telemetry.wording import format_period
 @dataclass
 class Traffic:
     parts: list[CountedCalls]
-    measurements: dict[str, Measurement] = field(default_factory=dict)
+    measurements: measured_calls.ByContract = field(default_factory=dict)
     """For each contract that telemetry sees, that of the environment closest to production."""
 
     def list_environments(self, *contract_names: str | None) -> list[CountedCalls]:
@@ -55,34 +55,9 @@ def load_traffic(integration: Integration, record: DesignRecord) -> Traffic:
     only_name = str(contracts[0].name) if len(contracts) == 1 else ""
     for day in days.load(integration, [party.system for party in record.parties if party.system]):
         traffic.parts.append(day if day.contract else replace(day, contract=only_name))
-    measurements = Measurement.objects.filter(
-        consumer__in={contract.consumer for contract in contracts},
-        provider__in={contract.provider for contract in contracts},
-        summary__calls__gt=0,
-    )
-    for measurement in sorted(measurements.select_related("environment"), key=lambda row: row.environment.distance):
-        for contract in contracts:
-            if (contract.consumer, contract.provider) == (measurement.consumer, measurement.provider):
-                traffic.measurements.setdefault(str(contract.name), measurement)
-                traffic.parts.append(_read_measurement(measurement, integration, str(contract.name)))
+    measured_parts, traffic.measurements = measured_calls.load(integration, contracts)
+    traffic.parts += measured_parts
     return traffic
-
-
-def _read_measurement(measurement: Measurement, integration: Integration, contract: str) -> CountedCalls:
-    summary, environment = Summary.from_json(measurement.summary), measurement.environment
-    return CountedCalls(
-        contract=contract,
-        environment=environment.slug,
-        environment_name=environment.name,
-        distance=environment.distance,
-        system="" if measurement.integration_id == integration.pk else measurement.consumer,
-        is_telemetry=True,
-        period_s=summary.active_seconds,
-        last_s=summary.active_seconds,
-        calls=round(summary.calls),
-        failures=round(summary.failed),
-        mixed={limits: calls for limits, calls in summary.buckets.items() if calls},
-    )
 
 
 def keep_with_review(review: Review) -> None:
