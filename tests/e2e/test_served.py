@@ -21,6 +21,6 @@ def test_a_roll_back_is_readable_on_the_review_and_signing_pages(
     for name, path, width in (("review-rolled-back", REVIEW, 1440), ("sign-rolled-back", SIGN, 390)):
         page.set_viewport_size({"width": width, "height": 900})
         page.goto(live_server.url + path)
-        expect(page.get_by_role("region", name="Effect in Production")).to_contain_text("700 ms")
+        expect(page.get_by_role("group", name="Effect in Production")).to_contain_text("700 ms")
         picture(page, name)
         assert list_page_problems(page) == []
