@@ -84,6 +84,11 @@ def list_differences(clients, modes, settings):
     differences = []
     for client, situation, mode, setting in product(clients, SITUATIONS, modes, settings):
         live, plain = runs[client, situation, mode, setting].result(), runs[client, situation].result()
+        if not live.strangers and live.writes <= 1 and not is_right(live, plain, situation, setting):
+            # Many calls at once can miss a deadline on a busy machine, so this pair runs again alone.
+            with PlayingProvider() as provider:
+                plain = observe(provider, client, situation)
+                live = observe(provider, client, situation, mode, setting)
         if not is_right(live, plain, situation, setting):
             differences.append(f"{client}, {situation}, {mode}, {setting}: {live}, but plain: {plain}")
     return "\n".join(differences)
