@@ -268,7 +268,7 @@ def judge_review(review: Review) -> verdicts.Verdict:
 def describe_last_signature(open_review: Review, verdict: verdicts.Verdict, forecast: Forecast) -> LastSignature:
     """Describe what happens to an open review when its last missing signature is given."""
     major, minor = reviews.compute_approved_version(open_review.revision.based_on, open_review.revision, verdict)
-    names = tuple(environment.name for environment in forecast.released)
+    names = tuple(environment.name for environment in forecast.released_environments)
     return LastSignature(f"{major}.{minor}", names, reviews.count_blocking_threads(open_review))
 
 

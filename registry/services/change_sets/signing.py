@@ -85,7 +85,7 @@ def list_waiting(change_set: ChangeSet, entries: Sequence[ChangeSetEntry], by: P
             new_warnings=[warning for warning in warnings if warning[0] not in old_messages],
             old_warnings=[warning for warning in warnings if warning[0] in old_messages],
             is_last=sum(review.count_missing_signatures().values()) == len(offer.parts),
-            released_in=[environment.name for environment in forecast.released],
+            released_in=[environment.name for environment in forecast.released_environments],
         )
         records.append(record)
     return records

@@ -29,11 +29,11 @@ class Forecast:
         return list(filter(_is_notable, self.plans))
 
     @property
-    def released(self) -> list[Environment]:
+    def released_environments(self) -> list[Environment]:
         return [plan.environment for plan in self.plans if plan.makes_release]
 
     @property
-    def held(self) -> list[Environment]:
+    def held_environments(self) -> list[Environment]:
         """The environments that are left out, because the record has values that were rolled back there."""
         return [plan.environment for plan in self.plans if _is_on_approval(plan) and not plan.makes_release]
 

@@ -287,8 +287,8 @@ def sign_confirmed(
         "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
     change_set_id = change_set_id or grouping.find_change_set_id(review)
-    if change_set_id is None or forecast.held:
-        review_notices.notify_approved(review, held_environments=forecast.held)
+    if change_set_id is None or forecast.held_environments:
+        review_notices.notify_approved(review, held_environments=forecast.held_environments)
     grouping.announce_end(change_set_id)
     pending.hand_back(revision)
     return sign_off
@@ -341,7 +341,11 @@ def _approve(
         "before": before,
         "after": {"state": str(integration.state), "version": revision.version, "reviewed_as": review.version},
         "releases": {release.environment.slug: release.number for release in new_releases},
-        **({"held": [environment.slug for environment in forecast.held]} if forecast.held else {}),
+        **(
+            {"held": [environment.slug for environment in forecast.held_environments]}
+            if forecast.held_environments
+            else {}
+        ),
     }
 
 
