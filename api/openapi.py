@@ -12,6 +12,7 @@ from drf_spectacular.generators import SchemaGenerator
 
 from api.authoring.schemas import simplify_schema
 from api.etags import is_unchanged
+from api.guide.groups import find_summary
 from api.openapi_decorators import ANY_FILE
 from api.problems import read_only
 from registry.design.record.notes import Attachment
@@ -56,6 +57,7 @@ def postprocess_schema(result: dict[str, Any], generator: Any, request: Any, pub
     }
     for path, operations in result["paths"].items():
         for operation in operations.values():
+            operation["summary"] = find_summary(operation["operationId"])
             _postprocess_operation(path, operation)
     _allow_new_fields_in_answers(result)
     return result

@@ -12,6 +12,7 @@ from django.test import Client
 from jsonschema import Draft202012Validator
 from openapi_spec_validator import validate
 
+from api.guide.groups import load_groups
 from api.openapi import build_description
 from registry.design.record import SECTIONS, documents
 from tests.api.checked import assert_matches_schema
@@ -123,3 +124,10 @@ def test_answers_may_gain_fields_and_requests_may_not() -> None:
     for name in ("Problem", "LiveSettings", "VersionInBrief", "Timeouts"):
         assert schemas[name].get("additionalProperties", True) is True
     assert schemas["NewIntegration"]["additionalProperties"] is False
+
+
+def test_every_operation_is_in_one_group_with_its_own_summary() -> None:
+    operations = [operation for methods in build_description()["paths"].values() for operation in methods.values()]
+    grouped = [name for group in load_groups() for name in group.operations]
+    assert sorted(grouped) == sorted(operation["operationId"] for operation in operations), "see api/guide/groups.yaml"
+    assert len({operation["summary"] for operation in operations} - {""}) == len(operations)

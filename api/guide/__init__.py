@@ -1,0 +1,1 @@
+"""What people read about the API: its introduction, groups, summaries and examples."""
