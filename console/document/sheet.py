@@ -18,6 +18,7 @@ from console.document.pickers import Names
 from registry.design.compatibility import Effect
 from registry.design.diff import Consequence, Verdict, assess
 from registry.design.record import DesignRecord
+from registry.design.record.documents import end_answers
 from registry.design.record.findings import Finding
 from registry.design.writing.identities import Identities
 from registry.models.contacts import Contact
@@ -82,7 +83,7 @@ class Sheet:
             return True
         if self.form and self.form.node.pattern == "answers":
             return True
-        for answer in self.record.answers:
+        for answer in end_answers(self.record).answers:
             node = self.root.find_nearest(answer.about or "")
             has_blank = node.is_value or (node.is_block and not node.block.prompt)
             if node.answer is not answer or not answer.text or not has_blank:

@@ -12,6 +12,7 @@ from console.document.reading.drawing import Drawing
 from console.icons import render_icon
 from registry.design.fields.specs import Spec
 from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.documents import end_answers
 
 MAX_COLUMNS = 7
 """A row with more takes several lines, with a label above each value."""
@@ -22,6 +23,10 @@ _ROW_BUTTONS = (("up", "up", "Move up"), ("down", "down", "Move down"), ("delete
 def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: str = "") -> SafeString:
     """`question` is that of the blank while the list is empty."""
     rows = list(items)
+    if items.pattern == "answers" and drawing.form is None and drawing.sheet.before is None:
+        # A program can save an answer beside its value. Only the value counts.
+        standing_answers = end_answers(drawing.sheet.record).answers
+        rows = [row for row in rows if row.stored in standing_answers]
     is_edited = drawing.form is not None or drawing.sheet.is_editable
     if is_edited and len(rows) < MAX_LIST_LENGTH and not drawing.node.block.takes_files:
         rows.append(items.build_row(identity=NEW_ROW))

@@ -74,13 +74,13 @@ def is_empty_place(record: DesignRecord, pointer: str) -> bool:
 
 def end_answers(record: DesignRecord) -> DesignRecord:
     """Return the record without the answers whose place has a value."""
-    answers = tuple(answer for answer in record.answers if not (answer.about and _has_value(record, answer.about)))
+    answers = tuple(answer for answer in record.answers if not (answer.about and has_value(record, answer.about)))
     if answers == record.answers:
         return record
     return record.model_copy(update={"answers": answers})
 
 
-def _has_value(record: DesignRecord, pointer: str) -> bool:
+def has_value(record: DesignRecord, pointer: str) -> bool:
     try:
         return dump(pointers.resolve(record, pointer)) not in (None, {}, [])
     except (KeyError, ValueError):

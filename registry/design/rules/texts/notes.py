@@ -6,7 +6,7 @@ from ... import attached_files
 from ...note_markup import list_undrawn_words
 from ...record import DesignRecord
 from ...record.answers import Answer
-from ...record.documents import is_empty_place
+from ...record.documents import has_value, is_empty_place
 from ...record.findings import Severity
 from ...record.notes import Attachment, Note
 from ...record.overview import Overview
@@ -53,8 +53,9 @@ def check_answer_misplaced(scope: Scope[Answer]) -> RuleResults:
 
     Correct what the answer is about, or delete it.
     """
-    if not is_empty_place(scope.record, scope.part.about or ""):
-        yield "about", "The record has a value there, or no such place.", "Correct the place, or delete the answer."
+    about = scope.part.about
+    if not about or not (is_empty_place(scope.record, about) or has_value(scope.record, about)):
+        yield "about", "The record has no such place.", "Correct the place, or delete the answer."
 
 
 @rule("attachment-missing", Severity.ERROR, "An attachment without content", on=Attachment)

@@ -4,7 +4,7 @@ import hashlib
 from collections.abc import Iterator
 from urllib.parse import quote
 
-from registry.design.record import DesignRecord, labels
+from registry.design.record import DesignRecord, documents, labels
 from registry.design.record.notes import NoteSection
 
 from .cells import format_choice, write_heading, write_lines, write_table
@@ -39,7 +39,7 @@ def write_attachments(record: DesignRecord) -> Iterator[str]:
 
 
 def write_answers(record: DesignRecord) -> Iterator[str]:
-    if record.answers:
+    if answers := documents.end_answers(record).answers:
         yield write_heading(2, "Answers in place of values")
-        rows = [(answer.about, format_choice(answer.kind), answer.words) for answer in record.answers]
+        rows = [(answer.about, format_choice(answer.kind), answer.words) for answer in answers]
         yield write_table(("About", "Answer"), rows, optional=("In words",))

@@ -64,12 +64,12 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"answers": [{"about": "overview.type", "kind": "none"}]},
+        {"answers": [{"about": "overview.gone", "kind": "none"}]},
         [
             (
                 "answer-misplaced",
-                "answers[overview.type].about",
-                "The record has a value there, or no such place.",
+                "answers[overview.gone].about",
+                "The record has no such place.",
                 "Correct the place, or delete the answer.",
             )
         ],
