@@ -18,6 +18,7 @@ from types import FrameType
 from urllib.parse import urlsplit
 
 from server.config.environment import BadEnvironment, env, env_int
+from server.demo.first_request import describe_first_request
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
 from server.launching.forks import TASK_MODULES, WEB_MODULES, load_shared_code, start_module
 from server.launching.processes import (
@@ -127,13 +128,13 @@ class Supervisor:
         return f"http://{'localhost' if self.host in {'0.0.0.0', '::'} else self.host}:{self.port}/"  # noqa: S104
 
     def start(self) -> str:
-        """Start everything, and return how to sign in."""
+        """Start everything, and return how to sign in and to send a first request."""
         self.environment |= {"STATE_DIR": str(self.state), "PYTHONUNBUFFERED": "1"}
         self.environment.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
         self.start_servers()
         sign_in_help = self.prepare()
         self.start_workers()
-        return sign_in_help
+        return sign_in_help + describe_first_request(self.state / DEMO_ACCESS_FILE, self.url)
 
     def start_servers(self) -> None:
         self.logs.mkdir(parents=True, exist_ok=True)
