@@ -49,6 +49,8 @@ class TokenFacts(IdFacts):
     """When it was last used, to the minute."""
     rotated_at: datetime | None
     """When another token replaced it."""
+    pinned_release: str | None
+    """The release to whose fields its answers are cut. Null without a pin."""
 
 
 class Tokens(Resource[Token]):
@@ -66,7 +68,7 @@ class Tokens(Resource[Token]):
         raise NotImplementedError
 
     def read_special(self, row: Token) -> Fields:
-        return {"lifetime_days": _count_days(row)}
+        return {"lifetime_days": _count_days(row), "pinned_release": row.pinned_release or None}
 
     def is_deleted(self, row: Token) -> bool:
         return row.rotated_at is not None

@@ -9,6 +9,7 @@ from pydantic_core import ErrorDetails
 
 from registry.configuration.base import Entry, Fields
 from registry.design.record.findings import Problem
+from registry.support import null_collections
 from registry.support.errors import Invalid
 
 MAX_PROBLEMS = 20
@@ -25,7 +26,8 @@ EXPLANATIONS = {
 def parse_entry(entry: type[Entry], raw_fields: Fields) -> Fields:
     """Return all fields, with defaults for the absent ones. Raises Invalid."""
     try:
-        fields = entry.model_validate(raw_fields).model_dump()
+        # Not lists, because a forgotten `members:` in a file would empty a team.
+        fields = null_collections.validate(entry, raw_fields, null_collections.MAPS).model_dump()
     except ValidationError as error:
         raise Invalid(_explain(entry, detail) for detail in error.errors()[:MAX_PROBLEMS]) from None
     if problems := list(_check_choices(entry, fields)):

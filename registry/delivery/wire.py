@@ -102,3 +102,8 @@ def encode_headers(headers: Mapping[str, str]) -> bytes:
 def encode_chunk(data: bytes) -> bytes:
     """Return a chunk of a response with chunked encoding."""
     return b"%x\r\n%b\r\n" % (len(data), data)
+
+
+def decode_chunks(chunks: bytes) -> bytes:
+    """Return the events in whole chunks. Their own lines end without a carriage return."""
+    return b"".join(chunks.split(b"\r\n")[1::2])

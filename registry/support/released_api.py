@@ -77,3 +77,8 @@ def load(release: str) -> ReleasedApi | None:
         return None
     description = json.loads(gzip.decompress((FOLDER / f"{release}{ENDING}").read_bytes()))
     return ReleasedApi(description["paths"], description["components"]["schemas"])
+
+
+def cut_record(document: dict[str, Any], release: str) -> dict[str, Any]:
+    api = load(release)
+    return dict(api.cut(document, RECORD_SCHEMA)) if api else document

@@ -1,6 +1,6 @@
 """The conditions by which a list selects integrations."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import UTC, date, datetime, time
 from typing import Any
 
@@ -14,35 +14,38 @@ from registry.support.days import parse_day
 from ..live_periods import LivePeriod, is_live
 from ..sql import ExistsForRow, build_condition
 
+AnyOf = str | Sequence[str]
+"""The value of a filter, or several of which one has to match."""
+
 
 def get_manager(model: str) -> Any:
     """Return the default manager of a model that refers to integrations, without a circular import."""
     return apps.get_model("registry", model)._default_manager
 
 
-def list_conditions_now(filters: Mapping[str, str], *, matches_live_values: bool) -> list[Any]:
+def list_conditions_now(filters: Mapping[str, AnyOf], *, matches_live_values: bool) -> list[Any]:
     conditions: list[Any] = []
     for name in ("type", "criticality"):
         if filters[name] and matches_live_values:
-            conditions.append(_states_value(name, filters[name]))
+            conditions.append(_states_value(name, _to_list(filters[name])))
         elif filters[name]:
-            conditions.append(Q(**{name: filters[name]}))
+            conditions.append(Q(**{f"{name}__in": _to_list(filters[name])}))
     for parties in _select_parties(filters):
         conditions += [_ever_had(parties), has_row(parties)]
     return conditions
 
 
-def list_conditions_on(day: date, filters: Mapping[str, str]) -> list[Any]:
+def list_conditions_on(day: date, filters: Mapping[str, AnyOf]) -> list[Any]:
     periods = select_periods_on(day, filters).filter(integration=OuterRef("pk"))
     return [*map(_ever_had, _select_parties(filters)), ExistsForRow(periods)]
 
 
-def select_periods_on(day: date, filters: Mapping[str, str]) -> models.QuerySet[LivePeriod]:
+def select_periods_on(day: date, filters: Mapping[str, AnyOf]) -> models.QuerySet[LivePeriod]:
     """Select the day's periods in production whose own version has the type, criticality, team, system and role."""
     periods = LivePeriod.objects.on(day)
     for name in ("type", "criticality"):
         if filters[name]:
-            periods = periods.filter(**{f"revision__document__overview__{name}": filters[name]})
+            periods = periods.filter(**{f"revision__document__overview__{name}__in": _to_list(filters[name])})
     for parties in _select_parties(filters):
         periods = periods.filter(Exists(parties.filter(revision=OuterRef("revision"))))
     return periods
@@ -64,22 +67,29 @@ def _ever_had(parties: Any) -> Q:
     return build_condition("{} = ANY({})", "pk", ArraySubquery(parties.values("revision__integration")))
 
 
-def _states_value(name: str, value: str) -> Q:
+def _states_value(name: str, choices: list[str]) -> Q:
     periods = LivePeriod.objects.now().filter(integration=OuterRef("pk"))
-    matching = periods.filter(**{f"revision__document__overview__{name}": value})
-    return Q(**{name: value}) | Q(ExistsForRow(matching), has_other_live_values=True)
+    matching = periods.filter(**{f"revision__document__overview__{name}__in": choices})
+    return Q(**{f"{name}__in": choices}) | Q(ExistsForRow(matching), has_other_live_values=True)
 
 
-def _select_parties(filters: Mapping[str, str]) -> list[Any]:
+def _select_parties(filters: Mapping[str, AnyOf]) -> list[Any]:
     """Return the matching parties for the filter `team`, and those for `system`."""
     parties = get_manager("IndexedParty").all()
-    if role := filters["role"]:
-        parties = parties.filter(role=role)
+    if roles := _to_list(filters["role"]):
+        parties = parties.filter(role__in=roles)
     selections = []
-    if team := filters["team"]:
-        handed_over = get_manager("Handover").filter(named_team_slug=team).values("integration")
-        former = parties.filter(named_team_slug=team, revision__integration__in=handed_over).values("pk")
-        selections.append(parties.filter(pk__in=parties.filter(team_slug=team).values("pk").union(former, all=True)))
-    if system := filters["system"]:
-        selections.append(parties.filter(system_slug=system))
+    if teams := _to_list(filters["team"]):
+        handed_over = get_manager("Handover").filter(named_team_slug__in=teams).values("integration")
+        former = parties.filter(named_team_slug__in=teams, revision__integration__in=handed_over).values("pk")
+        present = parties.filter(team_slug__in=teams).values("pk")
+        selections.append(parties.filter(pk__in=present.union(former, all=True)))
+    if systems := _to_list(filters["system"]):
+        selections.append(parties.filter(system_slug__in=systems))
     return selections
+
+
+def _to_list(choices: AnyOf) -> list[str]:
+    if isinstance(choices, str):
+        return [choices] if choices else []
+    return list(choices)

@@ -18,7 +18,14 @@ from ..accounts.people import Person
 from ..checks import SLUG, both_or_neither
 from ..sql import Sql
 from . import integration_columns as columns
-from .integration_filters import get_manager, has_row, list_conditions_now, list_conditions_on, was_checked_before
+from .integration_filters import (
+    AnyOf,
+    get_manager,
+    has_row,
+    list_conditions_now,
+    list_conditions_on,
+    was_checked_before,
+)
 
 NEVER = datetime(1970, 1, 1, tzinfo=UTC)
 NOBODY = "~nobody"
@@ -29,6 +36,7 @@ REPORTING_WINDOW = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
 """After three missed reports, an instance counts as silent."""
 REVIEW_NOTICE = timedelta(days=30)
 """How long before its review date an integration is in its owner's inbox."""
+MAX_SEARCH_WORDS = 8
 DOCUMENTS = ("current__document", "in_force__document")
 
 
@@ -41,11 +49,11 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         search: str = "",
         state: str = "",
         revision_state: str = "",
-        type: str = "",  # noqa: A002 - the field's own name
-        criticality: str = "",
-        team: str = "",
-        system: str = "",
-        role: str = "",
+        type: AnyOf = "",  # noqa: A002 - the field's own name
+        criticality: AnyOf = "",
+        team: AnyOf = "",
+        system: AnyOf = "",
+        role: AnyOf = "",
         tag: str = "",
         owner: str = "",
         findings: str = "",
@@ -157,7 +165,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
     def mentioning(self, words: str) -> Self:
         """Select integrations whose name, purpose, systems, contracts, events or topics contain every word."""
         condition = Q()
-        for word in words.replace("\x00", "").lower().split()[:8]:
+        for word in words.replace("\x00", "").lower().split()[:MAX_SEARCH_WORDS]:
             condition &= Q(search_text__contains=word)
         return self.filter(condition)
 

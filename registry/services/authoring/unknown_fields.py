@@ -3,28 +3,59 @@
 from collections.abc import Sequence
 
 from registry.design.diff.matching import match
-from registry.design.record import DesignRecord, documents
+from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import Part
+from registry.design.record.parties import Party
 from registry.design.writing import annotations
 from registry.design.writing.drafts import Draft
-from registry.design.writing.identities import Identities
+from registry.design.writing.identities import Identities, create_identity
 from registry.support import released_api
+
+
+def hide(record: DesignRecord, pinned_release: str) -> DesignRecord:
+    """Return the record as a program with this pin reads it."""
+    if released_api.load(pinned_release) is None:
+        return record
+    return documents.parse_stored(released_api.cut_record(documents.dump(record), pinned_release))
+
+
+def list_hidden_pointers(record: DesignRecord, pinned_release: str) -> list[str]:
+    visible_parts = dict(pointers.walk(hide(record, pinned_release)))
+    hidden_pointers = []
+    for part_pointer, part in pointers.walk(record):
+        if part_pointer not in visible_parts:
+            continue
+        for pointer, name, content in pointers.iter_fields(part, part_pointer):
+            if content not in (None, ()) and getattr(visible_parts[part_pointer], name) in (None, ()):
+                hidden_pointers.append(pointer)
+    return hidden_pointers
 
 
 def keep(stored: DesignRecord, sent: DesignRecord, pinned_release: str) -> DesignRecord:
     """Return the sent record with the stored values that the program wasn't shown. Raises InvalidRecord."""
-    api = released_api.load(pinned_release)
-    if api is None:
-        return sent
-    visible = documents.parse_stored(api.cut(documents.dump(stored), released_api.RECORD_SCHEMA))
+    visible = hide(stored, pinned_release)
     if visible == stored:
         return sent
     if visible == sent:
         return stored
     completed = sent.model_copy(update=_find_kept_fields(stored, visible, sent))
     before = Draft(stored, Identities())
-    after = Draft(completed, Identities().follow(visible, sent))
+    after = Draft(completed, _follow_identities(visible, sent))
     return documents.parse(documents.dump(annotations.follow_places(before, after).record))
+
+
+def _follow_identities(visible: DesignRecord, sent: DesignRecord) -> Identities:
+    identities = Identities().follow(visible, sent)
+    party_identities = identities.get("parties", len(sent.parties))
+    for index, origin in match(visible.parties, sent.parties).items():
+        if _is_other_system(visible.parties[origin], sent.parties[index]):
+            party_identities[index] = create_identity()
+    return identities.replace({"parties": party_identities})
+
+
+def _is_other_system(visible: Part, sent: Part) -> bool:
+    """A party with another system is not a renamed one: what was said of the old system isn't true of it."""
+    return isinstance(visible, Party) and visible.system not in (None, sent.item_key)
 
 
 def _find_kept_fields(stored: Part, visible: Part, sent: Part) -> dict[str, object]:
@@ -46,5 +77,7 @@ def _find_kept_fields(stored: Part, visible: Part, sent: Part) -> dict[str, obje
 def _complete_items(stored: Sequence[Part], visible: Sequence[Part], sent: Sequence[Part]) -> tuple[Part, ...]:
     parts = list(sent)
     for index, origin in match(visible, sent).items():
+        if _is_other_system(visible[origin], sent[index]):
+            continue
         parts[index] = sent[index].model_copy(update=_find_kept_fields(stored[origin], visible[origin], sent[index]))
     return tuple(parts)

@@ -19,7 +19,7 @@ from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import locks, requirements
 from registry.services.accounts import machines
 from registry.services.audit import events
-from registry.services.authoring import consumers, verdicts
+from registry.services.authoring import consumers, readiness, verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import review_notices
 from registry.services.review import grouping, pending
@@ -38,6 +38,7 @@ def submit(
     change_note: str,
     justifications: Mapping[str, str] | None = None,
     justification: str = "",
+    keeps_justifications: bool = False,
     author_name: str = "",
     dispute: str = "",
     describes_observed_calls: bool = False,
@@ -45,7 +46,7 @@ def submit(
 ) -> Review:
     """Lock the draft and request signatures. Errors prevent this; each warning needs a justification, given by the
     finding's key. `justification` covers the others. A machine account submits for the user `author_name`, or for its
-    owner.
+    owner. With `keeps_justifications`, a warning that gets none keeps that of the last review.
 
     `dispute` says why a change that isn't judged harmless breaks no consumer. A change set asks the signers itself.
     """
@@ -66,6 +67,9 @@ def submit(
     refuse_oversized(locked_draft.record)
     requirement = requirements.decide_requirement(integration.in_force, locked_draft, author)
     is_required = requirements.needs_justifications(requirement)
+    if keeps_justifications and not justification:
+        last_justifications = readiness.load_last_justifications(integration, visible_findings)
+        justifications = last_justifications | dict(justifications or {})
     reasons = _validate_justifications(
         visible_findings, justifications or {}, justification, validator, is_required=is_required
     )
