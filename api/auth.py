@@ -59,6 +59,8 @@ class IsPerson(BasePermission):
     """Allows every signed-in user, but no service tokens: those are only for live settings."""
 
     message = "Service tokens can only read live settings."
+    fix = "Use a personal token, made on your account page."
+    code = "service-token"
 
     def has_permission(self, request: Request, view: "APIView") -> bool:
         return isinstance(request.user, Person)
@@ -67,7 +69,7 @@ class IsPerson(BasePermission):
 def get_person(request: Request) -> Person:
     """Return the user who sent the request. Raise NotAllowed for a service token."""
     if not isinstance(request.user, Person):
-        raise NotAllowed(IsPerson.message, "Use a personal token, made on your account page.")
+        raise NotAllowed(IsPerson.message, IsPerson.fix)
     return request.user
 
 

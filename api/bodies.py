@@ -1,8 +1,10 @@
 """Request bodies of limited size, and JSON and YAML renderers."""
 
+import json
 import re
 from collections.abc import Mapping
-from typing import Any, Literal, TypeVar
+from types import UnionType
+from typing import Any, Literal, TypeVar, Union, get_args, get_origin
 
 import yaml
 from django.core.exceptions import RequestDataTooBig
@@ -16,6 +18,7 @@ from registry.design.definitions.files import find_codec
 from registry.design.record.characters import escape_hidden, is_plain
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
+from registry.support import null_collections
 from registry.support.shortening import shorten
 
 Shape = TypeVar("Shape", bound=BaseModel)
@@ -52,16 +55,41 @@ def parse_object(
 
 def parse_body(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY_SIZE) -> Shape:
     """Return the body as `shape`. Refuse invalid values, with an error for each field."""
+    needs_body = any(field.is_required() for field in shape.model_fields.values())
+    fields = parse_object(request, max_size=max_size) if needs_body or _has_body(request) else {}
     try:
-        return shape.model_validate(parse_object(request, max_size=max_size))
+        return null_collections.validate(shape, fields)
     except ValidationError as error:
         details = error.errors(include_url=False, include_input=False, include_context=False)
-        fix = f"Valid values: {', '.join(shape.model_fields)}."
         problems = [
-            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), fix)
+            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), _suggest_fix(shape, detail["loc"]))
             for detail in shorten(details, 100, "errors")
         ]
         raise ApiError("invalid", errors=problems) from None
+
+
+def _has_body(request: Request) -> bool:
+    return "Transfer-Encoding" in request.headers or request.headers.get("Content-Length", "") not in ("", "0")
+
+
+def _suggest_fix(shape: type[BaseModel], location: tuple[int | str, ...]) -> str:
+    """Describe the innermost field on the way to the error, or list the fields beside an unknown one."""
+    fix = f"Valid values: {', '.join(shape.model_fields)}."
+    annotation: Any = shape
+    for step in location:
+        if get_origin(annotation) in (Union, UnionType):
+            annotation = get_args(annotation)[0]
+        if get_origin(annotation) in (dict, list):
+            annotation = get_args(annotation)[-1]
+        elif fields := getattr(annotation, "model_fields", None):
+            if step not in fields:
+                return f"Valid values: {', '.join(fields)}."
+            field = fields[step]
+            annotation = field.annotation
+            fix = " ".join(f"Send `{step}`. {field.description or ''}".split())
+            if field.examples:
+                fix += f" Example: {json.dumps(field.examples[0])}"
+    return fix
 
 
 def read_content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:

@@ -60,8 +60,18 @@ def get_revision(slug: str, version: str) -> Revision:
         lookup = {"integration__slug": slug, "major": major, "minor": minor}
     row = Revision.objects.select_related("integration").filter(**lookup).first()
     if row is None:
-        raise Http404
+        raise _explain_missing_version(slug, version)
     return row
+
+
+def _explain_missing_version(slug: str, version: str) -> Exception:
+    if not Integration.objects.filter(slug=slug).exists():
+        return Http404()
+    url = f"{build_integration_url(slug)}/revisions"
+    if version == "draft":
+        fix = f"Start one with POST {url}, or read the approved version at {url}/in-force."
+        return ApiError("not-found", "This integration has no draft.", fix=fix)
+    return ApiError("not-found", f"This integration has no version {version}.", fix=f"GET {url} lists its versions.")
 
 
 def get_version(integration: Integration, name: str) -> Version:
@@ -70,5 +80,5 @@ def get_version(integration: Integration, name: str) -> Version:
         raise ApiError("invalid", f"{name[:20]!r} is not a version.", fix="Write one such as 1.0, draft or in-force.")
     version = find_version(integration, name)
     if version is None:
-        raise Http404
+        raise _explain_missing_version(integration.slug, name)
     return version

@@ -7,6 +7,7 @@ from django.http import Http404, HttpRequest, HttpResponse
 from rest_framework import exceptions
 from rest_framework.views import set_rollback
 
+from api.auth import IsPerson
 from api.problems import BY_STATUS, ApiError, problem_response, token_needed_response
 from registry.design.record.findings import InvalidRecord
 from registry.support import errors
@@ -57,6 +58,8 @@ def _convert_framework_error(request: HttpRequest, error: Exception) -> HttpResp
             return token_needed_response(request)
         case exceptions.AuthenticationFailed():
             return token_needed_response(request, str(error.detail))
+        case exceptions.PermissionDenied() if error.get_codes() == IsPerson.code:
+            return problem_response(request, "not-allowed", IsPerson.message, fix=IsPerson.fix)
         case exceptions.Throttled():
             return problem_response(
                 request, "too-many", headers={"Retry-After": str(int(getattr(error, "wait", None) or 1))}

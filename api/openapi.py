@@ -1,30 +1,29 @@
-"""The OpenAPI 3.1 description of the API, and the two pages that show it."""
+"""The OpenAPI 3.1 description of the API."""
 
 import functools
 import hashlib
 import json
 import re
+from pathlib import Path
 from typing import Any
 
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import render
 from drf_spectacular.generators import SchemaGenerator
 
 from api.authoring.schemas import simplify_schema
 from api.etags import is_unchanged
+from api.guide.examples import add_example
 from api.guide.groups import find_summary
+from api.guide.parameters import describe_parameters
 from api.openapi_decorators import ANY_FILE
 from api.problems import read_only
 from registry.design.record.notes import Attachment
+from registry.support.released_api import read_running_release
 
+INTRODUCTION = Path(__file__).parent / "guide" / "introduction.md"
 MEDIA_TYPE = "application/vnd.oai.openapi+json"
 FILE_SCHEMA = {"type": "string", "format": "binary"}
 """OpenAPI 3.1 doesn't need the format, but generators of clients do."""
-# These pages set inline styles with JavaScript. Scripts are only loaded from this server, and none are inline.
-PAGE_POLICY = (
-    "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
-    "connect-src 'self'; worker-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-)
 EXTRA_SECURITY_SCHEMES = {
     "/ofrep/": [
         ("api_key", {"type": "apiKey", "in": "header", "name": "X-API-Key", "description": "A service token."})
@@ -56,10 +55,14 @@ def postprocess_schema(result: dict[str, Any], generator: Any, request: Any, pub
         name: scheme for schemes in EXTRA_SECURITY_SCHEMES.values() for name, scheme in schemes
     }
     for path, operations in result["paths"].items():
-        for operation in operations.values():
+        for method, operation in operations.items():
             operation["summary"] = find_summary(operation["operationId"])
+            operation.setdefault("security", [])
+            describe_parameters(method, path, operation)
+            add_example(method, path, operation)
             _postprocess_operation(path, operation)
     _allow_new_fields_in_answers(result)
+    result["info"] |= {"version": read_running_release(), "description": INTRODUCTION.read_text("utf-8")}
     return result
 
 
@@ -108,24 +111,6 @@ def document(request: HttpRequest) -> HttpResponse:
     if is_unchanged(request.headers.get("If-None-Match"), etag):
         return HttpResponse(status=304, headers=headers)
     return HttpResponse(body, content_type=MEDIA_TYPE, headers=headers)
-
-
-@read_only
-def swagger(request: HttpRequest) -> HttpResponse:
-    """Show the description with Swagger UI, where users can send requests."""
-    return _render_page(request, "api/swagger.html")
-
-
-@read_only
-def redoc(request: HttpRequest) -> HttpResponse:
-    """Show the description with Redoc."""
-    return _render_page(request, "api/redoc.html")
-
-
-def _render_page(request: HttpRequest, template: str) -> HttpResponse:
-    page = render(request, template)
-    page["Content-Security-Policy"] = PAGE_POLICY
-    return page
 
 
 @functools.cache

@@ -37,6 +37,7 @@ IF_MATCH = request_header(
     "The ETag of the version you changed. Without it the response is 428; with an outdated one 412 and the current"
     " document.",
 )
+MORE = query_parameter("more", "Further items for the lists that `Registry-Incomplete` names.", ("200", "2000"))
 PAGING_PARAMETERS = (
     query_parameter("cursor", "A place in the list, as given in `next` and `previous`."),
     query_parameter("size", "How many items a page has, from 1 to 200. Default: 50."),

@@ -25,9 +25,15 @@ def get_pinned_release(request: Request) -> str:
     return token.pinned_release
 
 
+def mark_etag(etag: str, release: str) -> str:
+    """Return the ETag of a record that was cut to this release, so that its save keeps the other fields."""
+    return f'{etag[:-1]}-{release}"' if release else etag
+
+
 def cut_answer(request: Request, response: HttpResponse) -> None:
     """Files, such as exports, stay whole."""
-    api = released_api.load(get_pinned_release(request))
+    release = get_pinned_release(request)
+    api = released_api.load(release)
     if api is None:
         return
     if isinstance(response, Response):
@@ -39,5 +45,8 @@ def cut_answer(request: Request, response: HttpResponse) -> None:
     elif response.get("Content-Type") == problems.MEDIA_TYPE:
         problem = api.cut(json.loads(response.content), api.components["Problem"])
         if "current" in problem:
-            problem["current"] = api.cut(problem["current"], released_api.RECORD_SCHEMA)
+            visible = released_api.cut_record(problem["current"], release)
+            if visible != problem["current"]:
+                problem["current"] = visible
+                problem["current_etag"] = response["ETag"] = mark_etag(problem["current_etag"], release)
         response.content = json.dumps(problem, ensure_ascii=False)

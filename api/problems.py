@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from registry.design.record.findings import Problem
 
 MEDIA_TYPE = "application/problem+json"
+API_PATHS = ("/api/", "/spring/", "/ofrep/", "/v3/")
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +169,7 @@ def _describe_status(response: HttpResponseBase) -> str:
 @csrf_exempt
 def not_found(request: HttpRequest, rest: str) -> HttpResponse:
     """Return 404 for unknown URLs below /api, whatever the method is."""
-    return problem_response(request, "not-found")
+    return problem_response(request, "not-found", "The API has no such URL.", fix="/api/docs/ lists all operations.")
 
 
 @read_only

@@ -12,6 +12,7 @@ from registry.design.record.findings import Problem
 from registry.models import Page
 
 MAX_VALUE_LENGTH = 2_000
+MAX_REPEATS = 100
 
 Choices = dict[str, tuple[str, ...]]
 """The valid values of each parameter. Empty if any text is valid."""
@@ -29,6 +30,21 @@ def parse(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str,
     if problems:
         raise ApiError("invalid", "The query asks for something that does not exist.", errors=problems)
     return {name: params.get(name, "") for name in choices}
+
+
+def parse_repeated(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str, list[str]]:
+    """Return all values of each parameter in `choices` that has any. `parse` refuses unknown parameters."""
+    params = {}
+    for name in choices:
+        texts = list(dict.fromkeys(text.strip() for text in request.query_params.getlist(name) if text.strip()))
+        problems = [problem for text in texts if (problem := _check_param(name, text, choices))]
+        if len(texts) > MAX_REPEATS:
+            problems = [Problem(name, f"has more than {MAX_REPEATS} values", "Send several requests.")]
+        if problems:
+            raise ApiError("invalid", errors=problems)
+        if texts:
+            params[name] = texts
+    return params
 
 
 def to_choices(parameters: Iterable[OpenApiParameter]) -> Choices:

@@ -61,6 +61,17 @@ class VersionInBrief(Shape):
     """The URL of the document."""
 
 
+class MissingRole(Shape):
+    """A role whose signature a review still needs."""
+
+    role: str = Field(examples=["provider_lead"])
+    """The role, as in a signature."""
+    count: int = Field(ge=1)
+    """The number of signatures that are missing."""
+    teams: list[str] = Field(examples=[["payments"]])
+    """For a lead's role: the teams whose leads can sign next."""
+
+
 class FieldProblem(Shape):
     """An invalid value."""
 

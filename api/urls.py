@@ -2,7 +2,7 @@
 
 from django.urls import path, register_converter
 
-from api import about, converters, openapi, problems, search
+from api import about, audit, converters, directions, me, openapi, problems, search
 from api.authoring import (
     attachments,
     descriptions,
@@ -20,6 +20,7 @@ from api.catalog import topics
 from api.change_sets import change_sets
 from api.configuration import entries, files
 from api.dead_letters import letters
+from api.guide import pages
 from api.live import (
     instances,
     ofrep,
@@ -28,6 +29,7 @@ from api.live import (
     releases,
     renderings,
     rollouts,
+    served,
     signed_settings,
     spring,
     versions,
@@ -164,12 +166,19 @@ urlpatterns = [
     path("api/v1/events", topics.EventList.as_view(), name="api-events"),
     path("api/v1/events/<text:event>", topics.EventDetail.as_view(), name="api-event"),
     path("api/v1/verify/<digest:digest>", verification.Verify.as_view(), name="api-verify"),
+    path("api/v1/me", me.Me.as_view(), name="api-me"),
+    path("api/v1/served-settings", served.ServedSettingsList.as_view(), name="api-served-settings"),
+    path("api/v1/audit-events", audit.AuditEventList.as_view(), name="api-audit-events"),
     path("api/v1/about", about.About.as_view(), name="api-about"),
     path("api/v1/keys", verification.keys, name="api-keys"),
     path("api/schemas/design-record.json", schemas.design_record, name="api-design-record-schema"),
     path("api/schema/", openapi.document, name="api-schema"),
-    path("api/docs/", openapi.swagger, name="api-docs"),
-    path("api/redoc/", openapi.redoc, name="api-redoc"),
+    path("api/docs/", pages.guide, name="api-docs"),
+    path("api/docs/swagger/", pages.swagger, name="api-swagger"),
+    path("api/docs/grouped.json", pages.grouped_description, name="api-grouped-schema"),
+    path("api/redoc/", pages.redoc, name="api-redoc"),
+    path("api/", directions.index, name="api-index"),
+    path("api/v1/", directions.index, name="api-v1-index"),
     path("api/problems/<slug:name>", problems.problem_page, name="api-problem"),
     path("api/<rest:rest>", problems.not_found, name="api-nothing"),
     path("metrics", metrics.metrics, name="metrics"),

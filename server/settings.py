@@ -87,6 +87,8 @@ MIDDLEWARE = [
     "server.middleware.SecurityHeadersMiddleware",
     "api.monitoring.request_metrics.RequestMetricsMiddleware",
     "api.problems.ProblemMiddleware",
+    "api.directions.DirectionsMiddleware",
+    "api.ignored_params.IgnoredParamsMiddleware",
     "server.middleware.FragmentCacheMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
     "django.middleware.security.SecurityMiddleware",
@@ -277,6 +279,8 @@ WHITENOISE_USE_FINDERS = WHITENOISE_AUTOREFRESH = TESTING or DEBUG
 # --- the machine's face ------------------------------------------------------------------------------------------
 
 API_REQUESTS_PER_MINUTE = env_int("API_REQUESTS_PER_MINUTE", default=0 if TESTING else 3_000)
+INBOX_TASKS = "console.inbox.inbox.load_task_rows"
+"""Lists a user's tasks for the API. Each task leads to a page, so the console knows them."""
 REST_FRAMEWORK: dict[str, Any] = {
     "DEFAULT_SCHEMA_CLASS": "drf_spectacular.openapi.AutoSchema",
     "DEFAULT_AUTHENTICATION_CLASSES": [
@@ -292,11 +296,8 @@ REST_FRAMEWORK: dict[str, Any] = {
 }
 SPECTACULAR_SETTINGS: dict[str, Any] = {
     "TITLE": "Integration registry",
-    "DESCRIPTION": (
-        "Design records, their reviews, and the live settings that services use.\n\n"
-        "Answers may gain fields in later versions, so ignore those that you don't know, or pin your token."
-    ),
-    "VERSION": "1.0.0",
+    "LICENSE": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
+    "SERVERS": [{"url": "/", "description": "This registry"}],
     "OAS_VERSION": "3.1.0",
     "SERVE_INCLUDE_SCHEMA": False,
     "SWAGGER_UI_DIST": "SIDECAR",
@@ -304,10 +305,7 @@ SPECTACULAR_SETTINGS: dict[str, Any] = {
     "REDOC_DIST": "SIDECAR",
     "SCHEMA_PATH_PREFIX": "/api/v1",
     "ENUM_GENERATE_CHOICE_DESCRIPTION": False,
-    "PATH_CONVERTER_OVERRIDES": {
-        "name": {"type": "string", "description": "The integration's name in addresses."},
-        "version": {"type": "string", "description": "A version such as 1.0, or `draft`, or `in-force`."},
-    },
+    "PATH_CONVERTER_OVERRIDES": {"name": {"type": "string"}, "version": {"type": "string"}},
     "PREPROCESSING_HOOKS": ["api.plain_views.add_plain_views"],
     "POSTPROCESSING_HOOKS": [
         "drf_spectacular.hooks.postprocess_schema_enum_id_removal",

@@ -12,7 +12,7 @@ from rest_framework.negotiation import DefaultContentNegotiation
 from rest_framework.renderers import BaseRenderer
 from rest_framework.request import Request
 
-from api import etags, query_params
+from api import etags, ignored_params, query_params
 from api.endpoints import Endpoint, get_integration, get_version
 from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe, query_parameter
 from api.problems import ApiError
@@ -67,6 +67,8 @@ class Export(Endpoint):
             raise ApiError("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
         owner = get_integration(slug)
         params = query_params.parse(request, {"version": (), "contract": ()})
+        if not exporter.protocol:
+            ignored_params.note(request, "contract")
         version = get_version(owner, params["version"] or ("in-force" if owner.in_force_id else "draft"))
         file = exports.build_download(version, exporter, params["contract"])
         if file is None:

@@ -1,18 +1,20 @@
 """Import of files from other tools. A pipeline can check the result before it saves anything."""
 
 from base64 import b64encode
+from typing import Any
 
 from django.http import HttpRequest
 from rest_framework.request import Request
 
-from api import bodies, query_params
+from api import bodies, pins, query_params
 from api.authoring import shapes
 from api.endpoints import Endpoint
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.problems import ApiError
 from registry.design.attached_files import compute_digest
+from registry.design.record import documents
 from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
-from registry.services.authoring import uploads
+from registry.services.authoring import unknown_fields, uploads
 from registry.support.errors import Invalid
 
 FORMATS = tuple(importer.name for importer in IMPORTERS)
@@ -61,10 +63,22 @@ class Import(Endpoint):
             imported,
             sha256=compute_digest(content),
             understood=[serialize_note(note) for note in imported.understood],
-            left_out=[serialize_note(note) for note in imported.left_out],
+            left_out=[serialize_note(note) for note in imported.left_out]
+            + _list_cut_fields(request, imported.document),
             groups=[shapes.ImportGroup.from_attributes(group) for group in imported.groups],
             attachments={digest: b64encode(file).decode() for digest, file in imported.attachments.items()},
         )
+
+
+def _list_cut_fields(request: Request, document: dict[str, Any]) -> list[shapes.ImportNote]:
+    release = pins.get_pinned_release(request)
+    if not release:
+        return []
+    notes = []
+    for pointer in unknown_fields.list_hidden_pointers(documents.parse_stored(document), release):
+        text = f"{pointer} is left out, because your token is pinned to {release}. Use a token without a pin."
+        notes.append(shapes.ImportNote(file="", line=None, path_in_source="", target="", text=text, kind="left"))
+    return notes
 
 
 def read_file(request: Request) -> bytes:

@@ -7,13 +7,13 @@ from django.db.models import QuerySet
 from api import shapes
 from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
+from api.missing_roles import list_missing_roles
 from registry.access import scoping
 from registry.design.compatibility import Effect
 from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
 from registry.services.authoring import verdicts
-from registry.support.days import parse_day_until_today
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),
@@ -25,8 +25,6 @@ INTEGRATION_FIELDS = (
 
 def select_for_response(**filters: Any) -> QuerySet[Integration]:
     """Select only what a response shows or is sorted by. Each column adds to the time of building the query."""
-    if day := filters.get("live_on"):
-        parse_day_until_today("live_on", day)
     return (
         Integration.objects.listing(matches_live_values=True, **filters)
         .with_tags()
@@ -116,5 +114,6 @@ def serialize_review(row: Review) -> record_shapes.Review:
         findings=scoping.redact_stored(row.findings),
         submitted_by=row.submitted_by.username,
         ended_by=row.ended_by and row.ended_by.username,
+        missing_roles=list_missing_roles(row),
         sign_offs=[record_shapes.Signature.from_attributes(sign_off) for sign_off in row.sign_offs.all()],
     )

@@ -10,7 +10,7 @@ from rest_framework.response import Response
 
 from api import bodies, etags, pins, query_params
 from api.auth import get_person
-from api.authoring import earlier_defaults
+from api.authoring import earlier_defaults, list_filters, record_etags
 from api.authoring import shapes as record_shapes
 from api.authoring.record_responses import (
     select_for_response,
@@ -27,70 +27,33 @@ from api.endpoints import (
     get_revision,
     get_version,
 )
-from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_PARAMETERS, describe, query_parameter
-from api.problems import ApiError
+from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, describe, query_parameter
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
-from registry.models import NOBODY, Integration, Revision, find_version, paginate
-from registry.services.authoring import corrections, integrations, revisions, verdicts
+from registry.models import Revision, find_version, paginate
+from registry.services.authoring import corrections, integrations, revisions, value_changes, verdicts
 from registry.services.review import submitting
+from registry.support import released_api
 
-ORDERS = {
-    "name": "name",
-    "criticality": "criticality_rank",
-    "findings": "findings_rank",
-    "created": "created_at",
-    "updated": "updated_at",
-}
-FILTER_PARAMETERS = (
-    query_parameter("q", "Words that must all occur in the name, purpose, systems, contracts, events or topics."),
-    query_parameter("state", "The integration's state.", tuple(Integration.State.values)),
-    query_parameter("revision_state", "The state of its latest version.", tuple(Revision.State.values)),
-    query_parameter(
-        "type",
-        "The type of its latest or a live version.",
-        ("synchronous", "asynchronous", "bidirectional", "file_based"),
-    ),
-    query_parameter(
-        "criticality", "The criticality of its latest or a live version.", ("critical", "high", "medium", "low")
-    ),
-    query_parameter(
-        "findings",
-        "The most severe rule finding, or `none` for neither errors nor warnings.",
-        ("error", "warning", "none"),
-    ),
-    query_parameter("finding", "The code of a rule with a finding."),
-    query_parameter("tag", "One of its tags."),
-    query_parameter("custom_field", "The slug of a custom field and its value, such as `cost-centre:4711`."),
-    query_parameter("owner", f"The username of its owner; `{NOBODY}` for those without one."),
-    query_parameter("team", "The slug of a team that is a party."),
-    query_parameter("system", "The slug of a system that is a party of its latest or a live version."),
-    query_parameter("live_on", "A day on which it was live in production. See also `/live-versions`."),
-    query_parameter("checked_before", "A day since which it was neither changed nor confirmed, such as 2026-03-31."),
-    query_parameter("checked_since", "A day since which it was changed or confirmed."),
-    query_parameter("role", "The role of `team` and `system`. Default: any", ("consumer", "provider")),
-    query_parameter(
-        "order",
-        "The sort order; a minus reverses it. Default: `name`",
-        tuple(f"{sign}{name}" for name in ORDERS for sign in ("", "-")),
-    ),
-    *PAGING_PARAMETERS,
-)
 DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
 class IntegrationList(Endpoint):
-    @describe(record_shapes.IntegrationPage, "invalid", parameters=FILTER_PARAMETERS, operation_id="list_integrations")
+    @describe(
+        record_shapes.IntegrationPage, "invalid", parameters=list_filters.PARAMETERS, operation_id="list_integrations"
+    )
     def get(self, request: Request) -> record_shapes.IntegrationPage:
-        """List integrations, with the same filters and sort orders as the console."""
-        params = query_params.parse(request, query_params.to_choices(FILTER_PARAMETERS))
+        """List integrations, with the same filters and sort orders as the console.
+
+        All filters have to match. Repeat a filter for any of its values, as in `?team=payments&team=delivery`.
+        """
+        params = query_params.parse(request, query_params.to_choices(list_filters.PARAMETERS))
         cursor, size = query_params.pop_paging(params)
         order = params.pop("order") or "name"
-        field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
-        slug, _, value = params.pop("custom_field").partition(":")
-        custom_values = {slug: value} if slug else {}
-        queryset = select_for_response(search=params.pop("q"), custom_values=custom_values, **params)
+        field = ("-" if order.startswith("-") else "") + list_filters.ORDERS[order.removeprefix("-")]
+        arguments, condition = list_filters.parse(request)
+        queryset = select_for_response(**arguments).filter(condition)
         page = paginate(queryset, order=field, cursor=cursor, size=size)
         return record_shapes.IntegrationPage(**query_params.serialize_page(request, page, serialize_integration))
 
@@ -140,7 +103,7 @@ class IntegrationDetail(Endpoint):
         integration = get_integration(slug)
         etag = None
         if integration.current and request.headers.get("If-Match", "*") != "*":
-            etag = read_if_match(request, integration.current)
+            etag = record_etags.read_if_match(request, integration.current).etag
         corrections.delete(integration, by=get_person(request), if_match=etag)
         return Response(status=204)
 
@@ -155,7 +118,10 @@ class RevisionList(Endpoint):
 
     @describe(record_shapes.Revision, "not-found", "conflict", status=201, operation_id="start_draft")
     def post(self, request: Request, slug: str) -> Response:
-        """Create a draft as a copy of the version in force. The request has no body."""
+        """Create a draft as a copy of the version in force. The request has no body.
+
+        Send the answer's ETag with your first change. If there is a draft already, the answer is 409: read that one.
+        """
         draft = revisions.start_draft(get_integration(slug), by=get_person(request))
         shape = serialize_revision(slug, draft)
         return build_json_response(shape, status=201, headers={"Location": shape.url, "ETag": draft.etag})
@@ -178,10 +144,11 @@ class RevisionDetail(Endpoint):
     def get(self, request: Request, slug: str, version: str) -> HttpResponseBase:
         """Get a design record as JSON or YAML. `draft` is the open version, `in-force` the approved one."""
         target = get_revision(slug, version)
-        headers = build_document_headers(request, slug, target)
-        if etags.is_unchanged(request.headers.get("If-None-Match"), headers["ETag"]):
-            return HttpResponse(status=304, headers=headers)
-        return Response(upgrade(target.document, stored_format=target.format), headers=headers)
+        response = build_document_response(request, target, pins.get_pinned_release(request))
+        for etag in (response["ETag"], _mark_format(request, target.etag)):
+            if etags.is_unchanged(request.headers.get("If-None-Match"), etag):
+                return HttpResponse(status=304, headers=dict(response.items()))
+        return response
 
     @describe(
         DesignRecord,
@@ -198,17 +165,40 @@ class RevisionDetail(Endpoint):
         by = get_person(request)
         draft = get_revision(slug, version)
         permissions.require_writer(by, draft.integration)
-        etag = read_if_match(request, draft)
+        etag, release = record_etags.read_if_match(request, draft)
         document = bodies.parse_object(request, bodies.JSON_OR_YAML)
-        release = pins.get_pinned_release(request)
         saved = revisions.save(draft, document, by=by, if_match=etag, pinned_release=release, keeps_answers=True)
-        return Response(saved.document, headers=build_document_headers(request, slug, saved))
+        return build_document_response(request, saved, release)
+
+    @describe(
+        DesignRecord,
+        "not-found",
+        "not-acceptable",
+        "conflict",
+        request=record_shapes.DraftValues,
+        parameters=(IF_MATCH, ETAG),
+        media_types=DOCUMENT_TYPES,
+        operation_id="change_document",
+    )
+    def patch(self, request: Request, slug: str, version: str) -> Response:
+        """Change single values of a draft: all of them, or none. Returns the saved document with its new ETag.
+
+        If there is no draft, start one with `POST …/revisions`. Afterwards, `POST …/draft/submit` opens the review.
+        The checks are those of replacing the document. A value ends the answer in its place, such as "not known".
+        """
+        by = get_person(request)
+        draft = get_revision(slug, version)
+        permissions.require_writer(by, draft.integration)
+        etag, release = record_etags.read_if_match(request, draft)
+        body = bodies.parse_body(request, record_shapes.DraftValues)
+        saved = value_changes.save(draft, body.values, by=by, if_match=etag, pinned_release=release)
+        return build_document_response(request, saved, release)
 
     @describe(None, "not-found", "conflict", "stale", status=204, operation_id="discard_draft")
     def delete(self, request: Request, slug: str, version: str) -> Response:
         """Discard a draft, and go back to the version in force. With `If-Match`, only if nobody has saved since."""
         draft = get_revision(slug, version)
-        etag = read_if_match(request, draft) if "If-Match" in request.headers else ""
+        etag = record_etags.read_if_match(request, draft).etag if "If-Match" in request.headers else ""
         corrections.discard_draft(draft, by=get_person(request), if_match=etag)
         return Response(status=204)
 
@@ -241,12 +231,13 @@ class RevisionSubmit(Endpoint):
         """Submit a draft for review.
 
         Errors prevent it, and warnings need a justification, unless you work alone and completeness isn't required.
+        A warning that the last review had keeps its justification, unless you send another.
         Signing is only possible in the console, because it requires the signer's password.
         """
         by = get_person(request)
         draft = get_revision(slug, version)
         permissions.require_writer(by, draft.integration)
-        etag = read_if_match(request, draft)
+        etag = record_etags.read_if_match(request, draft).etag
         body = bodies.parse_body(request, record_shapes.Submission)
         review = submitting.submit(
             draft,
@@ -255,6 +246,7 @@ class RevisionSubmit(Endpoint):
             change_note=body.change_note,
             justifications=body.justifications,
             justification=body.justification,
+            keeps_justifications=True,
             author_name=body.author,
             dispute=body.dispute,
         )
@@ -284,7 +276,7 @@ class RevisionRestore(Endpoint):
             raise Http404
         permissions.require_writer(by, owner)
         open_draft = owner.current if owner.current and owner.current.may_change else None
-        etag = read_if_match(request, open_draft) if open_draft else ""
+        etag = record_etags.read_if_match(request, open_draft).etag if open_draft else ""
         body = bodies.parse_body(request, record_shapes.Restoration)
         draft = revisions.restore(owner, source, by=by, sections=body.sections, if_match=etag)
         shape = serialize_revision(slug, draft)
@@ -331,25 +323,20 @@ class ReviewList(Endpoint):
         )
 
 
-def read_if_match(request: Request, draft: Revision) -> str:
-    """Return the ETag from If-Match. The service compares it with the current one while it holds the lock."""
-    header = request.headers.get("If-Match", "").strip()
-    if not header or header == "*":
-        raise ApiError("if-match-needed", "If-Match must contain the ETag of the version you changed.")
-    as_yaml = etags.pick_strong_match(header, build_yaml_etag(draft))
-    return draft.etag if as_yaml == build_yaml_etag(draft) else etags.pick_strong_match(header, draft.etag)
-
-
-def build_yaml_etag(revision: Revision) -> str:
-    """Return the ETag of the YAML representation. Strong ETags must differ between representations."""
-    return f'{revision.etag[:-1]}-yaml"'
-
-
-def build_document_headers(request: Request, slug: str, revision: Revision) -> dict[str, str]:
-    as_yaml = request.accepted_renderer.format == "yaml"
-    return {
-        "ETag": build_yaml_etag(revision) if as_yaml else revision.etag,
+def build_document_response(request: Request, revision: Revision, release: str) -> Response:
+    """Return the document with the fields of `release`."""
+    document = upgrade(revision.document, stored_format=revision.format)
+    visible = released_api.cut_record(document, release)
+    headers = {
+        "ETag": _mark_format(request, revision.etag),
         "Cache-Control": "private, no-cache",
-        "Content-Location": f"{build_integration_url(slug)}/revisions/{revision.version}",
+        "Content-Location": f"{build_integration_url(revision.integration.slug)}/revisions/{revision.version}",
         "Link": '</api/schemas/design-record.json>; rel="describedby"',
     }
+    if visible != document:
+        headers |= {"ETag": _mark_format(request, pins.mark_etag(revision.etag, release)), "Registry-Cut-To": release}
+    return Response(visible, headers=headers)
+
+
+def _mark_format(request: Request, etag: str) -> str:
+    return record_etags.mark_as_yaml(etag) if request.accepted_renderer.format == "yaml" else etag

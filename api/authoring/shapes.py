@@ -5,7 +5,17 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from api.shapes import Fixable, IntegrationState, Page, ReviewState, RevisionState, Shape, Text, VersionInBrief
+from api.shapes import (
+    Fixable,
+    IntegrationState,
+    MissingRole,
+    Page,
+    ReviewState,
+    RevisionState,
+    Shape,
+    Text,
+    VersionInBrief,
+)
 
 
 class VersionInEnvironment(Shape):
@@ -200,6 +210,17 @@ class LandscapeFindings(Page):
     """Up to 50 findings, or the number given as `size`."""
 
 
+class DraftValues(Shape):
+    """The values to change."""
+
+    values: dict[str, Any] = Field(
+        max_length=100, examples=[{"contracts[payments-api].policy.timeouts.connect_ms": 450}]
+    )
+    """The new values by path, applied in order. A path names an item of a list in brackets, as findings do. `null`
+    removes a value or an item, and an object or a list replaces the old one whole.
+    """
+
+
 class Submission(Shape):
     """A request for review."""
 
@@ -208,9 +229,9 @@ class Submission(Shape):
     justifications: dict[Text, Text] = Field(
         default={}, examples=[{"breaker-without-alert contracts[ledger]": "The job alerts."}]
     )
-    """A justification for each warning, by the finding's key."""
+    """A justification for each warning, by the finding's key. A refusal has that key as its `pointer`."""
     justification: Text = ""
-    """The justification for all warnings that have none of their own."""
+    """The justification for all warnings that `justifications` doesn't name, in place of their earlier ones."""
     author: Text = ""
     """For a machine account: the username of the architect who signs as author. Default: its owner."""
     dispute: Text = ""
@@ -286,6 +307,8 @@ class Review(Shape):
     """Why it was withdrawn, or which changes were requested."""
     sign_offs: list[Signature]
     """The signatures in chronological order, including void ones."""
+    missing_roles: list[MissingRole]
+    """The roles that still have to sign. Empty once the round has ended."""
 
 
 class Reviews(Shape):

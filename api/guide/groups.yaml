@@ -31,6 +31,7 @@
     get_integration: Get an integration
     get_document: Get the document of a version
     start_draft: Start a draft
+    change_document: Change values of a draft
     save_document: Replace the document of a draft
     list_findings: List the findings of a version
     compare_versions: Compare two versions
@@ -50,6 +51,7 @@
     See what waits for you, discuss a version, and send one change to many records as a change set.
     People sign in the console: no token can sign.
   operations:
+    read_me: Get who you are and what waits for you
     list_reviews: List reviews and their signatures
     withdraw_signature: Withdraw your signature
     list_threads: List the comments on a version
@@ -73,6 +75,7 @@
     See what each environment serves, and change it. Approvers promote and roll back signed versions.
     People on call override values for up to eight hours.
   operations:
+    list_served_settings: List what is served, and the running overrides
     begin_override: Start an override
     list_overrides: List an integration's overrides
     end_override: End an override
@@ -193,6 +196,7 @@
 - title: Audit and access
   description: Read who did what, verify signatures, and manage people and their tokens.
   operations:
+    list_audit_events: Read the audit log from a time or a cursor
     verify: Verify the signatures of a version or release
     list_live_versions: List what was live on a day
     read_about: Get the running release and your token's pin

@@ -2,8 +2,9 @@
 
 import hashlib
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass
-from urllib.parse import parse_qsl
+from typing import Any
 
 from api.bearer import parse_token
 from api.converters import SlugConverter
@@ -16,11 +17,15 @@ SETTINGS_PREFIX = SETTINGS_PATH + b"/"
 STREAM_PATH = SETTINGS_PREFIX + b"stream"
 INTEGRATION_PATH = re.compile(rb"/api/v1/settings/" + SlugConverter.regex.encode())
 MAX_WAIT_S = 55
+WAIT_PARAMETERS = ("after", "wait")
 
 MISSING_CREDENTIAL = "This URL needs a token."
 INVALID_CREDENTIAL = "This token is unknown, expired or revoked."
 NOT_A_SERVICE_MESSAGE = "A personal token can't read live settings, because it doesn't belong to an environment."
-NOT_A_SERVICE_FIX = "Ask an administrator for a service token of your system in this environment."
+NOT_A_SERVICE_FIX = (
+    "Ask an administrator for a service token of your system in this environment. "
+    "With a personal token, use GET /api/v1/served-settings."
+)
 NOT_SERVED = "This token can't read settings of this integration."
 UNCHECKED_CREDENTIAL = "The database is not responding, so a new token can't be checked."
 SERVER_BEHIND = "The database is not responding, and this server has older settings than you already have."
@@ -52,9 +57,8 @@ class BadQuery(ValueError):
         self.fix = fix
 
 
-def parse_wait(query: str) -> Wait | None:
+def parse_wait(params: Mapping[str, Any]) -> Wait | None:
     """Parse `?after=<number>&wait=<seconds>`. Return None without `after`."""
-    params = dict(parse_qsl(query, keep_blank_values=True))
     if "wait" in params and "after" not in params:
         raise BadQuery("after", "is missing", "Add the number of the release you have, as in ?after=17&wait=30.")
     if "after" not in params:

@@ -8,11 +8,13 @@ from rest_framework.views import APIView
 from api import bodies
 from api.auth import ServiceCaller
 from api.live import report_bodies, report_shapes
-from api.openapi_decorators import describe
+from api.openapi_decorators import describe, request_header
 from api.permissions import IsService
 from registry.delivery.features import parse_features
 from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.services.live import instances
+
+FEATURES = request_header("X-Settings-Features", "What the client obeys, separated by commas.")
 
 
 class InstanceReports(APIView):
@@ -22,6 +24,7 @@ class InstanceReports(APIView):
     @describe(
         report_shapes.ReportTaken,
         request=report_shapes.InstanceReport,
+        parameters=(FEATURES,),
         operation_id="report_instance",
         tags=["settings"],
     )

@@ -35,7 +35,7 @@ class Evaluation(View):
             body = protocol_clients.parse_body(request)
         except ValueError as unreadable:
             return build_error_response(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
-        if not isinstance(body.get("context", {}), dict):
+        if not isinstance(body.get("context"), dict | None):
             return build_error_response(400, "The context is not an object.", code="INVALID_CONTEXT", **place)
         self.grant = grant
         return super().dispatch(request, *args, **place)  # type: ignore[return-value]

@@ -100,7 +100,7 @@ def _check_grant(request: HttpRequest, grant: Grant | None) -> HttpResponse | No
 def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, str]) -> HttpResponseBase:
     etag = headers["ETag"]
     try:
-        wait = access.parse_wait(request.META.get("QUERY_STRING", ""))
+        wait = access.parse_wait(request.GET)
     except access.BadQuery as error:
         return problem_response(request, "invalid", errors=[Problem(error.name, error.message, error.fix)])
     is_old = wait is not None and not wait.is_over(grant.newest_number, grant.counter)

@@ -8,7 +8,7 @@ from drf_spectacular.utils import OpenApiParameter
 from pydantic import BaseModel, ConfigDict
 from rest_framework.request import Request
 
-from api import bodies, etags
+from api import bodies, etags, ignored_params
 from api.endpoints import Endpoint
 from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe
 from api.problems import ApiError
@@ -75,6 +75,9 @@ class MonitoringFileEndpoint(Endpoint):
         if slug and not fingerprint:
             raise Http404
         has_shared_slack = _parse_shared_slack(request)
+        ignored_params.note(request, "format")
+        if not name.startswith("alertmanager"):
+            ignored_params.note(request, SHARED_SLACK.name)
         variant = "" if has_shared_slack else "-own-slack"
         etag = f'"{fingerprint or "none"}-{name}{variant}"'
         headers = {"ETag": etag, "Cache-Control": "private, no-cache"}

@@ -20,7 +20,7 @@ from console.notifications import notices
 from console.requests import PageRequest
 from console.set_up import steps
 from registry.access import permissions
-from registry.models import Notice
+from registry.models import Notice, Person
 from registry.models import inbox as queries
 from registry.services.notifications import review_links
 from registry.services.notifications.notices import mark_seen
@@ -88,13 +88,16 @@ def count_tasks(request: PageRequest) -> HttpResponse:
         return redirect_to_login(reverse("home"))
     if not request.user.is_authenticated:
         return render(request, "console/notifications/notices_ended.html", status=STOP_POLLING)
-    by = get_user(request)
+    return render(request, "console/notifications/notices_count.html", {"tasks": load_task_rows(get_user(request))})
+
+
+def load_task_rows(by: Person) -> list[ActionRow]:
+    """The API returns these too, through the setting INBOX_TASKS."""
     granted = permissions.get_permissions(by)
     present = queries.check_presence(by)
     waiting = load_waiting(by, granted, present)
     tasks = list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
-    context = {"tasks": _merge_rows(tasks)}
-    return render(request, "console/notifications/notices_count.html", context)
+    return _merge_rows(tasks)
 
 
 def _merge_rows(tasks: list[ActionRow]) -> list[ActionRow]:

@@ -5,14 +5,16 @@ import functools
 from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any
+from urllib.parse import parse_qsl
 
 import httptools
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol
 
+from api import ignored_params
 from api.etags import is_unchanged
 from api.live import access
 from registry.delivery.snapshot import Grant, Scope
-from registry.delivery.wire import PreparedResponse, encode_headers
+from registry.delivery.wire import PreparedResponse, decode_chunks, encode_headers
 from server.front.large_responses import MIN_SIZE
 from server.front.shared_state import FrontState, build_bookmark, build_retry
 from server.request_log import choose_request_id, log_failure
@@ -30,9 +32,10 @@ STREAM_HEAD = encode_headers(
         "Cache-Control": "no-store",
         "Vary": "Authorization",
         "X-Accel-Buffering": "no",
-        "Transfer-Encoding": "chunked",
     }
 )
+CHUNKED = encode_headers({"Transfer-Encoding": "chunked"})
+CLOSE = encode_headers({"Connection": "close"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,12 +43,31 @@ class SettingsRequest:
     """A request for settings that needs more than a lookup."""
 
     path: bytes
-    query: bytes
+    query: list[tuple[str, str]]
     authorization: bytes | None
     client_etag: bytes | None
     last_id: bytes | None
     is_head: bool
     keep_alive: bool
+
+    def encode_ignored(self, read_names: tuple[str, ...]) -> bytes:
+        """Return the header that names the other parameters, if there are any."""
+        ignored = ignored_params.list_ignored(self.query, read_names)
+        return encode_headers({ignored_params.HEADER: ignored_params.format_header(ignored)}) if ignored else b""
+
+
+class UnchunkedFollower(asyncio.WriteTransport):
+    """Sends a stream over HTTP/1.0, which has no chunks. nginx speaks it unless it is told otherwise."""
+
+    def __init__(self, transport: asyncio.WriteTransport) -> None:
+        super().__init__()
+        self.transport = transport
+
+    def write(self, chunks: Any) -> None:
+        self.transport.write(decode_chunks(chunks))
+
+    def close(self) -> None:
+        self.transport.close()
 
 
 class SettingsProtocol(HttpToolsProtocol):
@@ -166,7 +188,7 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         if self.following is not None:
-            self.following.followers.discard(self.transport)
+            self.following.followers.discard(self.follower)
             self.following = None
         self._stop_waiting()
         super().connection_lost(exc)
@@ -188,9 +210,9 @@ class SettingsProtocol(HttpToolsProtocol):
         state = self.state
         parser = self.parser
         method = parser.get_method()
-        if method not in (b"GET", b"HEAD") or parser.get_http_version() != "1.1" or not state.snapshot.is_loaded:
+        if method not in (b"GET", b"HEAD") or not state.snapshot.is_loaded:
             return False
-        keep_alive = parser.should_keep_alive()
+        keep_alive = parser.should_keep_alive() and parser.get_http_version() == "1.1"
         if self.authorization is not None and method == b"GET" and keep_alive:
             grant = access.find_grant(state.snapshot, self.authorization)
             if grant is not None and grant.scope is not None and grant.ends_at > state.now:
@@ -201,8 +223,9 @@ class SettingsProtocol(HttpToolsProtocol):
                     return True
         self.awaited_turn = 0
         path, _, query = self.url.partition(b"?")
+        pairs = parse_qsl(query.decode(errors="replace"), keep_blank_values=True)
         request = SettingsRequest(
-            path, query, self.authorization, self.client_etag, self._get_last_event_id(), method == b"HEAD", keep_alive
+            path, pairs, self.authorization, self.client_etag, self._get_last_event_id(), method == b"HEAD", keep_alive
         )
         try:
             return self._handle(request)
@@ -244,7 +267,7 @@ class SettingsProtocol(HttpToolsProtocol):
         ):
             return False
         try:
-            wait = access.parse_wait(request.query.decode("latin-1"))
+            wait = access.parse_wait(dict(request.query))
         except access.BadQuery:
             return False
         if request.authorization is None:
@@ -298,7 +321,7 @@ class SettingsProtocol(HttpToolsProtocol):
         else:
             preamble = self.state.ok
             rest = prepared.head if request.is_head else prepared.whole
-        self._write(preamble, rest, keep_alive=request.keep_alive)
+        self._write(preamble + request.encode_ignored(access.WAIT_PARAMETERS), rest, keep_alive=request.keep_alive)
 
     def _refuse(self, request: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:
         self.state.counts[REFUSALS[name]] += 1
@@ -329,7 +352,7 @@ class SettingsProtocol(HttpToolsProtocol):
         return 0 < self.awaited_turn <= self.state.snapshot.turn
 
     def _write(self, preamble: bytes, rest: bytes, *, keep_alive: bool) -> None:
-        self.transport.write(preamble + (b"" if keep_alive else b"Connection: close\r\n") + rest)
+        self.transport.write(preamble + (b"" if keep_alive else CLOSE) + rest)
         if not keep_alive or self.is_pipelined:
             self.transport.close()
 
@@ -363,7 +386,7 @@ class SettingsProtocol(HttpToolsProtocol):
     def _follow_from(self, request: SettingsRequest, grant: Grant, scope: Scope, counter: int) -> bool:
         """Resume a stream after the last id that the client received. For an unknown id, send all current releases."""
         if not request.last_id:
-            return self._follow(grant, scope, counter, [])
+            return self._follow(request, grant, counter, [])
         last_id = int(request.last_id) if request.last_id.isdigit() and len(request.last_id) < 19 else 0
         if last_id > counter and not self._has_rechecked():
             # Another front may have newer data, or this one may have had it before a restart.
@@ -374,16 +397,23 @@ class SettingsProtocol(HttpToolsProtocol):
                 else self._await_recheck(request)
             )
         # A number higher than any issued here dates from before a restored backup.
-        return self._follow(grant, scope, counter, scope.list_newer_than(last_id if last_id <= counter else 0))
+        return self._follow(request, grant, counter, scope.list_newer_than(last_id if last_id <= counter else 0))
 
-    def _follow(self, grant: Grant, scope: Scope, counter: int, missed: list[PreparedResponse]) -> bool:
+    def _follow(self, request: SettingsRequest, grant: Grant, counter: int, missed: list[PreparedResponse]) -> bool:
         """Send each new release over this connection from now on."""
         retry_field = build_retry(self.state.spread_s)
         missed_events = (prepared.event for prepared in missed)
-        payload = b"".join((self.state.ok, STREAM_HEAD, b"\r\n", retry_field, *missed_events, build_bookmark(counter)))
+        body = b"".join((retry_field, *missed_events, build_bookmark(counter)))
+        framing = CHUNKED
+        self.follower: asyncio.WriteTransport = self.transport
+        if self.parser.get_http_version() != "1.1":
+            body = decode_chunks(body)
+            framing = CLOSE
+            self.follower = UnchunkedFollower(self.transport)
+        payload = b"".join((self.state.ok, STREAM_HEAD, framing, request.encode_ignored(()), b"\r\n", body))
         self.transport.set_write_buffer_limits(high=MAX_UNREAD_BYTES + len(payload))
         self.following = grant
-        grant.followers.add(self.transport)
+        grant.followers.add(self.follower)
         self.state.counts["followed"] += 1
         self.transport.write(payload)
         return True

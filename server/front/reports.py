@@ -11,6 +11,7 @@ from registry.delivery.reports import MAX_CONTRACTS, IntegrationReport, Report, 
 from registry.delivery.snapshot import Scope
 from registry.design.record.findings import InvalidRecord
 from registry.design.untrusted import parse_untrusted
+from registry.support import null_collections
 from server.front.shared_state import FrontState
 
 PATH = b"/api/v1/instances"
@@ -54,7 +55,7 @@ async def accept(state: FrontState, headers: dict[bytes, bytes], body: bytes) ->
 
 def _parse_report(scope: Scope, body: bytes, features: str) -> Report | None:
     try:
-        shape = report_shapes.InstanceReport.model_validate(parse_untrusted(body))
+        shape = null_collections.validate(report_shapes.InstanceReport, parse_untrusted(body))
     except (InvalidRecord, ValidationError):
         return None
     integrations = report_bodies.convert_integrations(shape)

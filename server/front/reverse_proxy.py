@@ -12,7 +12,7 @@ from typing import Any
 import httpcore2
 from uvicorn._types import ASGIReceiveCallable, ASGISendCallable, ASGISendEvent, HTTPRequestEvent, HTTPScope
 
-from api.problems import MEDIA_TYPE, build_body
+from api.problems import API_PATHS, MEDIA_TYPE, build_body
 from server.front import front_metrics, reports
 from server.front.shared_state import FrontState
 from server.front.web_processes import WebProcesses
@@ -159,7 +159,16 @@ class ReverseProxy:
         extra_body = b""
         if scope["path"] == "/metrics" and response.status == 200 and scope["method"] == "GET":
             extra_body = front_metrics.render(self.state)
-            headers = [(name, value) for name, value in headers if name.lower() != b"content-length"]
+            headers = _drop_length(headers)
+        if response.status == 304:
+            # uvicorn would expect a body of that length.
+            headers = _drop_length(headers)
+        elif _needs_length(scope, response.status):
+            body = await response.aread() + extra_body
+            headers = [*_drop_length(headers), (b"content-length", b"%d" % len(body))]
+            await send({"type": "http.response.start", "status": response.status, "headers": headers})
+            await send({"type": "http.response.body", "body": body, "more_body": False})
+            return
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         async for part in response.aiter_stream():
             await send({"type": "http.response.body", "body": part, "more_body": True})
@@ -172,6 +181,16 @@ class ReverseProxy:
 
     async def aclose(self) -> None:
         await self.processes.aclose()
+
+
+def _needs_length(scope: HTTPScope, status: int) -> bool:
+    """Without a length, uvicorn sends chunks, which HTTP/1.0 lacks. The console's downloads are too large to hold."""
+    has_body = scope["method"] != "HEAD" and status != 204
+    return scope["http_version"] == "1.0" and has_body and scope["path"].startswith((*API_PATHS, "/metrics"))
+
+
+def _drop_length(headers: Headers) -> Headers:
+    return [(name, value) for name, value in headers if name.lower() != b"content-length"]
 
 
 def _get_target(scope: HTTPScope) -> bytes:

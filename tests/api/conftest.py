@@ -5,12 +5,13 @@ from collections.abc import Callable
 import pytest
 from django.test import Client
 
-from registry.models import Integration, Person, Release, Revision, Token
+from registry.models import Integration, Person, Release, Review, Revision, Token
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
+from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries as catalogs
+from registry.services.review import submitting
 from tests.api.checked import CheckedClient
-from tests.landscape import Catalog
+from tests.landscape import Catalog, build_document
 from tests.states import shared_fixture
 
 ClientFactory = Callable[[Person], CheckedClient]
@@ -79,3 +80,10 @@ def nobody(db: None) -> CheckedClient:
 def next_draft(approved: Integration, ann: Person) -> Revision:
     """The draft 1.1 of an integration whose version 1.0 is in force."""
     return revisions.start_draft(approved, by=ann)
+
+
+def submit_copy(slug: str, *, by: Person) -> Review:
+    """Open the review of a further integration with the usual document."""
+    draft = integrations.create(name=slug, slug=slug, document=build_document(), by=by).current
+    assert draft
+    return submitting.submit(draft, by=by, if_match=draft.etag, change_note="A copy", justification="Agreed")

@@ -120,7 +120,6 @@ def test_unsupported_content_type_lists_the_supported_types(
         "/api/v1/settings/",
         "/api/v1/settings/%00",
         "/api/v2",
-        "/api/",
     ],
 )
 def test_malformed_url_returns_404(draft: Revision, ann: Person, client_for: ClientFactory, address: str) -> None:

@@ -20,7 +20,7 @@ from tests.landscape import build_document
 from tests.record_fields import build_full_document
 
 PUBLIC = ("/api/v1/keys",)
-PAGES = ("/api/docs/", "/api/redoc/")
+PAGES = ("/api/docs/swagger/", "/api/redoc/")
 
 
 @pytest.mark.slow

@@ -196,3 +196,59 @@ def test_a_revoked_token_is_not_pinned(own_token, ann):
     tokens.revoke(own_token, by=ann)
     with pytest.raises(Conflict, match="revoked"):
         tokens.pin(own_token, "0.5.0", by=ann)
+
+
+@pytest.mark.parametrize("media_type", [JSON, "application/yaml"])
+@pytest.mark.parametrize("release", ["", "0.5.0", "0.6.0"])
+def test_a_cut_record_keeps_its_hidden_fields_with_any_token(pinned, ann, release, media_type):
+    response = pinned.get(DRAFT, headers={"Accept": media_type})
+    assert response["Registry-Cut-To"] == "0.5.0"
+    document, other = yaml.safe_load(response.content), connect(ann, release)
+    for project in ("First", "Second"):
+        change = {"overview": {"project": project}}
+        response = other.put(DRAFT, document | change, JSON, headers={"If-Match": f"W/{response['ETag']}"})
+        assert Revision.objects.get().document == DOCUMENT | change
+
+
+def test_the_etag_of_a_refusal_is_that_of_its_cut_record(pinned, ann):
+    refusal = pinned.put(DRAFT, {}, JSON, headers={"If-Match": '"outdated"'})
+    assert refusal["ETag"] == refusal.json()["current_etag"] == pinned.get(DRAFT)["ETag"]
+    assert connect(ann, "").get(DRAFT, headers={"If-None-Match": refusal["ETag"]}).json() == DOCUMENT
+
+
+def test_the_etag_of_the_whole_record_is_accepted_too(pinned):
+    etag = Revision.objects.get().etag
+    assert pinned.get(DRAFT, headers={"If-None-Match": etag}).status_code == 304
+    assert pinned.put(DRAFT, pinned.get(DRAFT).json(), JSON, headers={"If-Match": etag}).status_code == 200
+    assert Revision.objects.get().document == DOCUMENT
+
+
+@pytest.mark.parametrize("method", ["put", "patch"])
+def test_another_system_inherits_nothing_hidden(catalog, ann, method):
+    party = {"role": "provider", "system": "payment-service", "team": "payments"}
+    answers = [{"about": "parties[payment-service].contact", "kind": "none"}]
+    document = {"parties": [party | {"company": "Paynord"}], "answers": answers}
+    integrations.create(name="Vendor", slug="vendor", document=document, by=ann)
+    client, expected = connect(ann, "0.5.0"), {"parties": [party | {"system": "bank"}]}
+    body = expected if method == "put" else {"values": {"parties[payment-service].system": "bank"}}
+    getattr(client, method)(DRAFT, body, JSON, headers={"If-Match": client.get(DRAFT)["ETag"]})
+    assert Revision.objects.get().document == expected
+
+
+def test_an_import_names_what_the_pin_cut(pinned):
+    export = pinned.get(f"{INTEGRATION}/exports/yaml").content
+    imported = pinned.post("/api/v1/import?filename=vendor.yaml", export, "application/yaml").json()
+    assert {note["text"].split()[0] for note in imported["left_out"] if "pinned to 0.5.0" in note["text"]} == {
+        "parties[order-service].company",
+        "parties[payment-service].company",
+        "contracts[api].idempotency_key_lifetime",
+        "notes[#1].about",
+        "answers",
+    }
+
+
+def test_the_list_of_tokens_shows_the_pin(issue_service_token, ada, client_for):
+    tokens.pin(issue_service_token("order-service", "production")[0], "0.5.0", by=ada)
+    issue_service_token("order-service", "staging")
+    listed = client_for(ada).get("/api/v1/service-tokens").json()["items"]
+    assert [token["pinned_release"] for token in listed] == ["0.5.0", None]

@@ -58,7 +58,7 @@ def test_unknown_host_returns_a_problem(client: Client) -> None:
         "/api/v1/integrations/No Slug/draft",
         "/api/v1/integrations/",
         "/api/v2/a",
-        "/api/",
+        "/api/v3/",
     ],
 )
 def test_a_write_to_an_unknown_address_is_not_found(db: None, method: str, address: str) -> None:

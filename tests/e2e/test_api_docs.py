@@ -1,4 +1,4 @@
-"""The two pages that show the API description work with their strict content security policy, and load nothing from
+"""The pages that show the API description work with their strict content security policy, and load nothing from
 other servers.
 """
 
@@ -14,12 +14,12 @@ Picture = Callable[[Page, str], None]
 
 def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserContext, picture: Picture) -> None:
     page = context.new_page()
-    page.goto(f"{live_server.url}/api/docs/")
+    page.goto(f"{live_server.url}/api/docs/swagger/")
     expect(page.get_by_role("button", name="Authorize")).to_be_visible(timeout=30_000)
     page.get_by_placeholder("Filter by tag").fill("settings")
-    page.locator("#operations-settings-read_settings").click()
+    page.locator("#operations-Live_settings-read_settings").click()
     expect(page.get_by_text("exactly as released").first).to_be_visible()
-    picture(page, "api-docs")
+    picture(page, "api-swagger")
 
 
 def test_the_description_can_be_read_in_redoc(live_server: Any, context: BrowserContext) -> None:
@@ -27,3 +27,11 @@ def test_the_description_can_be_read_in_redoc(live_server: Any, context: Browser
     page.goto(f"{live_server.url}/api/redoc/")
     expect(page.get_by_role("heading", name="Integration registry")).to_be_visible(timeout=30_000)
     expect(page.get_by_text("Circuit breaker").first).to_be_attached()
+
+
+def test_a_job_leads_to_its_example(live_server: Any, context: BrowserContext, list_layout_problems: Any) -> None:
+    def open_job(page: Page) -> None:
+        page.get_by_role("link", name="Change one value").click()
+        expect(page.get_by_text("curl -i -X PATCH")).to_be_visible()
+
+    assert list_layout_problems(context.new_page(), f"{live_server.url}/api/docs/", "api-docs", prepare=open_job) == {}

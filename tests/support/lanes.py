@@ -71,6 +71,8 @@ GATE_SAMPLES = {
         *CORE,
         "tests/api/live/",
         "tests/api/authoring/test_earlier_defaults.py",
+        "tests/api/guide/",
+        "tests/api/test_audit.py",
         "tests/api/test_matrix.py",
         "tests/console/live/",
         "tests/console/test_pages.py",

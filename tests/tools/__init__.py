@@ -89,3 +89,18 @@ def _find_node(package: str) -> str:
     if not (HERE / "node_modules" / package).is_dir():
         pytest.skip("tools for Node.js: npm ci --prefix tests/tools")
     return node
+
+
+def lint_with_redocly(file: Path) -> list[dict[str, Any]]:
+    """Return what the recommended rules find in an OpenAPI description."""
+    command = [_find_node("@redocly/cli"), str(HERE / "node_modules/.bin/redocly"), "lint", file.name]
+    process = subprocess.run(
+        [*command, "--extends=recommended", "--format=json", "--max-problems=10000"],
+        cwd=file.parent,
+        env={"REDOCLY_TELEMETRY": "off", "REDOCLY_SUPPRESS_UPDATE_NOTICE": "true"},
+        capture_output=True,
+        timeout=TIMEOUT_S,
+        check=False,
+    )
+    assert process.stdout, process.stderr
+    return list(json.loads(process.stdout)["problems"])

@@ -55,7 +55,7 @@ def test_a_save_without_if_match_is_refused(draft: Revision, client_of_ann: Chec
         assert "If-Match" in response.json()["fix"]
 
 
-@pytest.mark.parametrize("if_match", ['"0-0000000000000000"', "W/{etag}", "{bare}", '"x", "y"'])
+@pytest.mark.parametrize("if_match", ['"0-0000000000000000"', 'W/"other"', "0{bare}", '"x", "y"'])
 def test_stale_save_returns_the_current_document(draft: Revision, client_of_ann: CheckedClient, if_match: str) -> None:
     response = put(client_of_ann, {}, if_match.format(etag=draft.etag, bare=draft.etag.strip('"')))
     assert response.status_code == 412

@@ -49,6 +49,7 @@ READS = [
     (ALL, "*"),
     (f"{ADDRESS}?x=1", ""),
     (f"{ADDRESS}?after=0", ""),
+    (f"{ADDRESS}?after=7&after=0&%C3%A9%0A=1", "{etag}"),
     (f"{ADDRESS}?after=1", ""),
     (f"{ADDRESS}?after=99", ""),
     ("/api/v1/settings/unknown", ""),
@@ -203,13 +204,12 @@ def test_connection_close_is_honored(front: Front, release: Release, token: tupl
     [
         build_request("/api/v1/settings/%6frders-to-payments", "TOKEN"),
         build_request("/api/v1/settings/orders-to-payments/", "TOKEN"),
-        build_request(ADDRESS, "TOKEN").replace(b"HTTP/1.1", b"HTTP/1.0"),
         build_request(ADDRESS, "TOKEN", Content_Length="2") + b"{}",
         build_request(ADDRESS, "TOKEN", method="POST", Content_Length="0"),
         build_request(f"{ADDRESS}?after=x", "TOKEN"),
         build_request(ADDRESS, "TOKEN", authorization="Bearer another"),
     ],
-    ids=["encoded", "slash", "HTTP/1.0", "body", "POST", "bad query", "two tokens"],
+    ids=["encoded", "slash", "body", "POST", "bad query", "two tokens"],
 )
 def test_unusual_requests_are_passed_to_django(
     front: Front, release: Release, token: tuple[Token, str], request_bytes: bytes
