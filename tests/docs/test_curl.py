@@ -18,13 +18,15 @@ from tests.programs import find_program
 
 pytestmark = pytest.mark.programs
 CALLS = {
+    "first": find_block("README.md", "curl"),
+    "value": find_block("reference/records-api.md", "PATCH"),
     "confluence": find_block("design/confluence.md"),
     "rules": find_block("monitor/alerts.md", "curl"),
     "lists": find_block("reference/configuration.md"),
     "export": find_block("reference/exports.md"),
     "report": find_block("reference/live-settings.md", "curl"),
-    "draft": find_block("reference/records-api.md", "If-Match"),
-    "import": find_block("reference/records-api.md", "jq"),
+    "draft": find_block("reference/records-api.md", "PUT"),
+    "import": find_block("reference/records-api.md", "left_out"),
     "format": find_block("services/generated-files.md"),
     "read": find_block("services/rest.md", "200 OK"),
     "poll": find_block("services/rest.md", "304 Not Modified"),
@@ -89,6 +91,10 @@ def test_a_draft_is_read_and_written(run, approved, ann, tmp_path):
     assert "payments-api" in run(re.sub('(?<=If-Match: )".+"', etag, write))
 
 
+def test_one_value_is_changed(run):
+    assert json.loads(run(CALLS["value"].script))["contracts"][0]["policy"]["timeouts"]["connect_ms"] == 450
+
+
 def test_lists_are_changed(run, issue_service_token):
     token, _ = issue_service_token("order-service", "production")
     output = run(CALLS["lists"].script.replace("/7/", f"/{token.pk}/"))
@@ -97,6 +103,8 @@ def test_lists_are_changed(run, issue_service_token):
 
 def test_a_service_reads_its_settings_and_reports(run, issue_service_token, tmp_path):
     _, token = issue_service_token("order-service", "production")
+    first_answer = run(CALLS["first"].script, token)
+    assert [name for name in re.findall(r'"[\w-]+":', CALLS["first"].text) if name not in first_answer] == []
     response = run(CALLS["read"].script, token)
     for header in re.findall(r"^([\w-]+): ", CALLS["read"].text, re.MULTILINE):
         assert f"\n{header.lower()}: " in response.lower()

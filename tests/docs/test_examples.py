@@ -36,6 +36,7 @@ EXAMPLES = {
     "error in the body": find_block("dead-letters/header-mapping.md"),
     "personal field": find_block("dead-letters/masking.md"),
     "webhook": find_block("monitor/webhooks.md"),
+    "three lines": find_block("README.md", "import Registry"),
     "first call": find_block("services/connect.md", "import Registry"),
 }
 RECORD_PARTS = [block for block in BLOCKS if block.page == "design/record.md"]
@@ -121,4 +122,14 @@ def test_the_first_call_reaches_the_provider(tmp_path):
         assert "://" not in program.replace(registry.url, "")
         names = {"token": TOKEN}
         exec(program.replace("/var/lib/orders/settings", str(tmp_path)) + "payments.close(); registry.close()", names)
+    assert len(provider.seen) == 1
+
+
+@pytest.mark.slow
+def test_the_lines_of_the_readme_give_a_client():
+    with Registry() as registry, Provider() as provider:
+        registry.publish(1, endpoint=provider.url)
+        program = EXAMPLES["three lines"].text.replace("http://127.0.0.1:8000", registry.url)
+        assert "://" not in program.replace(registry.url, "")
+        exec(program + "payments.get('payments'); payments.close(); registry.close()", {"token": TOKEN})
     assert len(provider.seen) == 1
