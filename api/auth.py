@@ -46,7 +46,8 @@ class TokenAuthentication(BaseAuthentication):
         if token.person:
             scoping.admit(token.person)
             view = (request.parser_context or {}).get("view")
-            if request.method not in SAFE_METHODS and not getattr(view, "saves_nothing", False):
+            token.person.is_only_reading = request.method in SAFE_METHODS or getattr(view, "saves_nothing", False)
+            if not token.person.is_only_reading:
                 permissions.require_writing_token(token)
                 permissions.require_changer(token.person)
         return token.person or ServiceCaller(token), token

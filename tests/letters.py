@@ -152,6 +152,12 @@ def create_redrive_attempt(letter: DeadLetter, *, by: Person, state: str = "conf
     )
 
 
+def create_paused_redrive(source: DeadLetterSource, *, by: Person) -> RedriveJob:
+    request = {"idempotency_key": f"k-{next(_numbers)}", "selector": {}, "reason": "Fixed", "rate_per_minute": 1}
+    paused = {"state": RedriveJob.State.PAUSED, "question": RedriveJob.Question.PAUSED, "is_report_due": True}
+    return RedriveJob.objects.create(source=source, requested_by=by, requested_at=timezone.now(), **request, **paused)
+
+
 def collect(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLetter]:
     """Collect these messages in one batch. Return the new dead letters."""
     DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)

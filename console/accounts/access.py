@@ -71,9 +71,5 @@ def _list_roles(by: Person, *, is_strict: bool) -> list[tuple[str, str, bool]]:
 
 def _select_architects_without_team() -> QuerySet[Person]:
     """Select the architects who can edit almost nothing in strict mode."""
-    architects = Person.objects.filter(filter_by_permission("write_record"), is_active=True, memberships__isnull=True)
-    return (
-        architects.exclude(pk__in=Person.objects.filter(filter_by_permission("write_any_record")))
-        .distinct()
-        .order_by("username")
-    )
+    architects = Person.objects.filter(filter_by_permission("write_record"), memberships__isnull=True)
+    return architects.exclude(filter_by_permission("write_any_record")).order_by("username")

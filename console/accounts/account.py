@@ -87,7 +87,7 @@ def rotate(request: PageRequest, key: int) -> HttpResponse:
     """Replace a token, and show the new one once."""
     by = get_user(request)
     hours = RotationForm.read(request)["hours"]
-    old_token = get_object_or_404(_select_tokens(by), pk=key)
+    old_token = _find_token(key, by)
     if hours not in OVERLAPS:
         raise DomainError("The token was not rotated.", "Choose when the old token stops working.")
     token, secret = tokens.rotate(old_token, overlap=timedelta(hours=int(hours)), by=by)
@@ -97,7 +97,7 @@ def rotate(request: PageRequest, key: int) -> HttpResponse:
 @require_POST
 def pin(request: PageRequest, key: int) -> HttpResponse:
     by = get_user(request)
-    token = tokens.pin(get_object_or_404(_select_tokens(by), pk=key), PinForm.read(request)["release"], by=by)
+    token = tokens.pin(_find_token(key, by), PinForm.read(request)["release"], by=by)
     if token.pinned_release:
         messages.success(request, f"Token {token.name} is pinned to {token.pinned_release}.")
     else:
@@ -108,14 +108,19 @@ def pin(request: PageRequest, key: int) -> HttpResponse:
 @require_POST
 def revoke(request: PageRequest, key: int) -> HttpResponse:
     by = get_user(request)
-    token = get_object_or_404(_select_tokens(by), pk=key)
+    token = _find_token(key, by)
     tokens.revoke(token, by=by)
     messages.success(request, f"Token {token.name} is revoked.")
     return redirect("account")
 
 
+def _find_token(key: int, by: Person) -> Token:
+    """Other people's personal tokens are revoked on their pages."""
+    return get_object_or_404(Token, Q(person=by) | Q(person=None) | Q(person__is_machine=True), pk=key)
+
+
 def _select_tokens(by: Person) -> QuerySet[Token]:
-    condition = Q(person=by) | Q(created_by=by)
+    condition = Q(person=by)
     if permissions.may_issue_tokens(by):
         condition |= Q(kind=Token.Kind.SERVICE) | Q(person__is_machine=True)
     return Token.objects.filter(condition).select_related("system", "environment", "person")

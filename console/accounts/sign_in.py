@@ -18,6 +18,7 @@ from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyFor
 from console.forms import form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
+from registry.access import permissions
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors
 from registry.support.errors import NotAllowed
@@ -113,8 +114,8 @@ def new_password(request: PageRequest) -> HttpResponse:
 
 def admin_sign_in(request: PageRequest) -> HttpResponse:
     """Replace the sign-in page of Django's admin, which has neither second factors nor limits."""
-    if request.user.is_authenticated and not request.user.is_staff:
-        raise NotAllowed("Only staff can open the administration.", "Ask an administrator.")
+    if request.user.is_authenticated and not permissions.may_open_admin(request.user):
+        raise NotAllowed("Only internal staff can open the administration.", "Ask an administrator.")
     return redirect_to_login(session.get_next_page(request, default="admin:index"))
 
 

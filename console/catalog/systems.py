@@ -5,7 +5,6 @@ from typing import Any
 from django.db.models import Count, OuterRef, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
-from django.utils import timezone
 
 from console.catalog import appearances, neighborhoods, unmatched_calls
 from console.change_sets import provider_apis
@@ -113,5 +112,4 @@ def _count_tokens(page: Page[System]) -> dict[int, int]:
 
 
 def _select_valid_tokens() -> QuerySet[Token]:
-    now = timezone.now()
-    return Token.objects.filter(Q(expires_at__isnull=True) | Q(expires_at__gt=now), revoked_at__isnull=True)
+    return Token.objects.filter(Token.is_valid_now())

@@ -30,7 +30,7 @@ def build_tasks(by: Person) -> Iterator[ActionRow]:
         text = f"{change_set.author.name}: {change_set.reason}"
         url = reverse("change-set", args=[change_set.pk])
         yield ActionRow(urgency, change_set.due_at, "due", "edit", change_set.title, size, text, url, "Sign")
-    proposals = change_sets.filter(author=by, submitted_at=None).exclude(created_by=by)
+    proposals = change_sets.filter(by.has_any("write_record"), author=by, submitted_at=None).exclude(created_by=by)
     for proposal in shorten(proposals.select_related("created_by"), MAX_TASKS, "tasks"):
         text = f"{proposal.created_by.name} asks you to submit this change set."
         url = reverse("change-set", args=[proposal.pk])

@@ -117,7 +117,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "may_pause": may_redrive and job.state in jobs.MOVING,
         "may_skip_wait": may_redrive and waves.is_wait_skippable(job),
         "may_resume": may_redrive and job.state == RedriveJob.State.PAUSED,
-        "may_cancel": not is_over and (may_redrive or may_second),
+        "may_cancel": not is_over and (may_redrive or may_second or permissions.may_cancel_redrive(by, job)),
     }
     may_answer = allowed["may_resume"] or allowed["may_skip_wait"]
     return allowed | {

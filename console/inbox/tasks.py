@@ -5,6 +5,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, time
 from typing import Any
 
+from django.db.models import Q
 from django.urls import reverse
 from django.utils import timezone
 
@@ -15,6 +16,7 @@ from console.inbox.pending_rows import MAX_ROWS, list_name_fields
 from console.lists.listings import load_only
 from console.problems import rows as problem_rows
 from console.templatetags.editing import as_text
+from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.design.record.field_names import name_path
@@ -30,6 +32,8 @@ def list_tasks(
     by: Person, granted: frozenset[str], present: Any, waiting: dict[str, list[Any]], drafts: list[Any]
 ) -> list[ActionRow]:
     tasks: list[ActionRow] = []
+    if "audit" in granted:
+        return tasks
     if "override_settings" in granted:
         tasks += _build_outage_tasks()
     if present.has_dead_letters:
@@ -50,8 +54,9 @@ def list_tasks(
     if present.has_due_reviews:
         tasks += _build_confirmation_tasks(by)
     tasks += upkeep_tasks.build(by, granted, present)
-    tasks += _build_revision_tasks(drafts)
-    tasks += _build_comment_tasks(waiting["to_answer"])
+    tasks += _build_revision_tasks(by, drafts)
+    if waiting["to_answer"] and ("write_record" in granted or permissions.may_comment(by)):
+        tasks += _build_comment_tasks(waiting["to_answer"])
     tasks.sort(key=lambda task: (task.urgency, task.moment))
     return tasks
 
@@ -135,7 +140,8 @@ def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRo
     if not works_alone:
         ended = ended.exclude(begun_by=by)
     overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))
-    return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks")))
+    rows = problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks"))
+    return (replace(row, urgency=DUE, action="Review") for row in rows)
 
 
 def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:
@@ -156,7 +162,10 @@ def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Act
 
 
 def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
-    rows = Integration.objects.awaiting_confirmation(by).values_list("name", "slug", "review_due_on")
+    may_confirm = Q(owner=by) | Q(pk__in=permissions.select_editable_integrations(by))
+    rows = (
+        Integration.objects.awaiting_confirmation(by).filter(may_confirm).values_list("name", "slug", "review_due_on")
+    )
     for name, slug, due_on in shorten(rows, MAX_ROWS, "tasks"):
         assert due_on is not None
         due_at = datetime.combine(due_on, time.max, UTC)
@@ -173,9 +182,13 @@ def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
         )
 
 
-def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[ActionRow]:
+def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[ActionRow]:
+    returned = [row.slug for row in integrations if row.last_review == Review.State.CHANGES_REQUESTED]
+    editable = set(
+        permissions.select_editable_integrations(by).filter(slug__in=returned).values_list("slug", flat=True)
+    )
     for integration in integrations:
-        if integration.last_review == Review.State.CHANGES_REQUESTED:
+        if integration.slug in editable:
             yield ActionRow(
                 DUE,
                 integration.updated_at,

@@ -9,7 +9,16 @@ from django.urls import reverse
 from console.inbox.action_rows import DUE, LATE, ActionRow
 from console.inbox.pending_rows import MAX_ROWS
 from registry.access import permissions
-from registry.models import ChangeSetEntry, PendingPromotion, Person, Reorganisation, Review, ReviewCheck, inbox
+from registry.models import (
+    ChangeSetEntry,
+    PendingPromotion,
+    Person,
+    Reorganisation,
+    Review,
+    ReviewCheck,
+    filter_acting,
+    inbox,
+)
 from registry.services.live.promotions import find_undone_rollbacks
 from registry.support.shortening import shorten
 
@@ -21,9 +30,10 @@ def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[ActionR
         yield from describe_stuck_reviews(shorten(select_stuck_reviews(), MAX_ROWS, "tasks"))
     elif present.has_stuck_reviews and "write_record" in granted:
         editable = permissions.select_editable_integrations(by)
-        orphaned = select_stuck_reviews().filter(submitted_by__is_active=False, integration__in=editable)
+        orphaned = select_stuck_reviews().filter(~filter_acting("submitted_by"), integration__in=editable)
         yield from describe_stuck_reviews(shorten(orphaned, MAX_ROWS, "tasks"))
-    for party in shorten(inbox.select_returned_parties(by), MAX_ROWS, "tasks") if present.has_roll_backs else ():
+    has_roll_backs = present.has_roll_backs and "write_record" in granted
+    for party in shorten(inbox.select_returned_parties(by), MAX_ROWS, "tasks") if has_roll_backs else ():
         system = party.system__name or party.system_slug
         text = f"A rollback brought back {system}, whose team has no rights to this record. Name it as a party again."
         url = reverse("design", args=[party.slug], fragment="parties")

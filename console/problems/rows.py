@@ -134,7 +134,7 @@ def describe_overrides(overrides: Iterable[Override]) -> Iterator[ActionRow]:
             override.environment.name,
             f"{override.begun_by.name}: {override.reason}",
             reverse("override", args=[override.integration.slug, override.pk]),
-            "Review" if has_ended else "Show",
+            "Show",
         )
 
 

@@ -1,7 +1,7 @@
 """The database models, with one module per subject."""
 
 from .accounts.access import AccessPolicy
-from .accounts.people import Membership, Person, Team, filter_by_permission
+from .accounts.people import Membership, Person, Team, filter_acting, filter_by_permission
 from .accounts.sign_in import AuthenticatorApp, Passkey, ProviderAnswer, RecoveryCode, SignIn
 from .audit import ChainCheckpoint, ChainHead, Event
 from .authoring.attachments import AttachedFile

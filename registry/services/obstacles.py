@@ -6,7 +6,7 @@ from django.db import transaction
 from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
-from registry.access import scoping
+from registry.access import permissions, scoping
 from registry.models import Event, Review, ReviewCheck, Role, SignOff
 from registry.services import coverage, locks, requirements
 from registry.services.notifications import review_notices
@@ -15,12 +15,15 @@ from registry.services.signers import list_signers
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200
 MAX_AT_ONCE = 20
-AUTHOR_HAS_LEFT = "Its author has left. An architect can withdraw it and submit it again."
+AUTHOR_HAS_LEFT = "Its author has left or lost access. An architect can withdraw it and submit it again."
 PEOPLE_EVENTS = (
     "person.changed",
     "person.invited",
     "person.deactivated",
     "person.reactivated",
+    "person.added",
+    "person.sso_connected",
+    "group.changed",
     "team.changed",
     "team.added",
     "team.deleted",
@@ -36,7 +39,7 @@ def find(review: Review) -> str:
         roles = " and ".join(role.label.lower() for role in shortage.roles)
         teams = f" for {', '.join(shortage.teams)}" if shortage.teams else ""
         sentences.append(f"Too few people can sign as {roles}{teams}.")
-    if sentences and not review.submitted_by.is_active:
+    if sentences and not permissions.may_act_on(review.submitted_by, review.integration):
         # A restarted review would need the author's signature again.
         sentences.append(AUTHOR_HAS_LEFT)
     elif sentences and _can_finish_after_restart(review):

@@ -8,7 +8,7 @@ from typing import Any
 from django.db.models import Q, prefetch_related_objects
 from django.utils import timezone
 
-from registry.access import permissions
+from registry.access import permissions, scoping
 from registry.models import (
     ROLE_SECTIONS,
     SIDES,
@@ -18,6 +18,7 @@ from registry.models import (
     Person,
     Review,
     Role,
+    filter_acting,
     filter_by_permission,
 )
 
@@ -69,20 +70,21 @@ def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
     all_teams = set().union(*teams.values(), *group_teams)
     is_named = Q(team__slug__in=all_teams) | Q(team__merged_teams__has_any_keys=sorted(all_teams))
     memberships = Membership.objects.filter(Q(is_named, is_lead=True) | filter_by_team_role(TEAM_ROLES))
-    members = [
-        membership
-        for membership in memberships.select_related("person", "team")
-        if _may_sign(membership.person, author)
-    ]
+    memberships = memberships.filter(filter_acting("person"), person__is_machine=False).exclude(person=author)
+    members = list(memberships.select_related("person", "team"))
     leads = []
     for membership in members:
         if membership.is_lead:
             leads += [(membership.person, slug) for slug in membership.team.list_signed_slugs(review.pk)]
     contributors = permissions.select_contributions_since_approval(integration).values("person")
-    approvers = Person.objects.filter(filter_by_permission("approve_revision"), is_active=True, is_machine=False)
-    approvers = approvers.exclude(pk__in=contributors).exclude(pk=author.pk).distinct().order_by("username")
+    is_approver = filter_by_permission("approve_revision") & Q(is_machine=False) & ~Q(pk__in=contributors)
+    candidates = Person.objects.filter(is_approver | Q(filter_acting(), pk=author.pk)).order_by("username")
+    # External leads see what their teams are asked to sign. Other external people may not.
+    people = [person for person in candidates if scoping.is_visible(integration, person)]
+    members = [member for member in members if scoping.is_visible(integration, member.person)]
+    approvers = [person for person in people if person != author]
     by_role = {
-        Role.AUTHOR: _build_signers(Role.AUTHOR, [author] if author.is_active else [], "The author is deactivated."),
+        Role.AUTHOR: _build_signers(Role.AUTHOR, [author] if author in people else [], "The author has lost access."),
         **{role: _build_side_signers(role, teams[role], groups.get(role, ()), leads) for role in teams},
         **{role: _build_team_signers(role, members) for role in TEAM_ROLES},
         Role.APPROVER: _build_signers(Role.APPROVER, approvers, "There is no approver who hasn't edited it."),
@@ -104,14 +106,15 @@ def get_signed_ids(review: Review) -> frozenset[int]:
     return frozenset(key for sign_off in sign_offs for key in (sign_off.person_id, sign_off.authority_id))
 
 
-def find_deputies(people: Iterable[Person]) -> dict[int, Person]:
-    """Map the ID of each absent user to their current delegate."""
-    delegations = Delegation.objects.in_force(timezone.now()).filter(holder__in=list(people), delegate__is_active=True)
-    return {delegation.holder_id: delegation.delegate for delegation in delegations.select_related("delegate")}
-
-
-def _may_sign(person: Person, author: Person) -> bool:
-    return person.is_active and not person.is_machine and person.pk != author.pk
+def list_deputies(review: Review, people: Iterable[Person]) -> dict[Person, Role]:
+    """Return the delegates of these users who may sign the review, each with their first such role."""
+    delegations = Delegation.objects.usable(timezone.now()).filter(holder__in=list(people))
+    roles = {}
+    for delegation in delegations.select_related("delegate"):
+        offers = [offer for offer in permissions.list_role_offers(delegation.delegate, review) if offer.allowed]
+        if offers and scoping.is_visible(review.integration, delegation.delegate):
+            roles[delegation.delegate] = offers[0].role
+    return roles
 
 
 def _build_team_signers(role: Role, members: list[Membership]) -> Signers:

@@ -1,4 +1,4 @@
-"""Who may do what. Only team memberships and granted permissions count; superusers have no additional rights.
+"""Who may do what. Team memberships and granted permissions count. A superuser only has more rights over accounts.
 
 `rights` and `signing` answer whether a user may do something, and `refusals` has what a user reads who may not.
 """

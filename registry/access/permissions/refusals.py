@@ -9,6 +9,7 @@ from registry.models import (
     Person,
     RedriveJob,
     Review,
+    ScheduledRelease,
     SourceDestination,
     System,
     Team,
@@ -62,7 +63,7 @@ require_landscape_importer = _require(
     "Ask one of them.",
 )
 require_token_reader = _require(
-    rights.may_issue_tokens, "Only administrators can list the tokens of services and machines.", ASK_ADMINISTRATOR
+    rights.may_read_people, "Only administrators and auditors can list tokens.", ASK_ADMINISTRATOR
 )
 require_approval_rule_editor = _require(
     rights.may_manage_approval_rules, "Only administrators can change approval rules.", ASK_ADMINISTRATOR
@@ -79,9 +80,8 @@ require_access_editor = _require(
 require_organisation_editor = _require(
     rights.may_manage_catalog, "Only administrators can change the organisation.", ASK_ADMINISTRATOR
 )
-require_people_manager = _require(
-    rights.may_manage_catalog, "Only administrators can manage people.", ASK_ADMINISTRATOR
-)
+require_people_manager = _require(rights.may_manage_people, "Only administrators can manage people.", ASK_ADMINISTRATOR)
+require_superuser = _require(rights.is_superuser, "Only a superuser can do this.", "Ask a superuser.")
 require_house_rule_editor = _require(
     rights.may_manage_catalog, "Only administrators can change house rules.", ASK_ADMINISTRATOR
 )
@@ -114,9 +114,6 @@ require_redrive_controller = _require(
     rights.may_redrive, "Only people on call can pause and resume redrives.", ASK_ON_CALL
 )
 require_releaser = _require(rights.may_release, "Only approvers can publish releases.", "Ask an approver.")
-require_schedule_canceller = _require(
-    rights.may_release, "Only approvers can cancel a scheduled release.", "Ask an approver."
-)
 require_restore_confirmer = _require(rights.may_release, "Only an approver can confirm that.", "Ask an approver.")
 require_alert_reporter = _require(
     rights.may_report_alerts, "Only administrators and people on call can report alerts.", "Use a token of one of them."
@@ -174,7 +171,7 @@ def require_withdrawer(by: Person, review: Review) -> None:
 
 
 def require_review_editor(by: Person, review: Review) -> None:
-    if not rights.may_withdraw(by, review):
+    if not rights.may_revise(by, review):
         raise NotAllowed("Only the submitter or an architect can change a version under review.", "Propose a value.")
 
 
@@ -223,8 +220,13 @@ def require_token_revoker(by: Person, token: Token) -> None:
 
 
 def require_redrive_canceller(by: Person, job: RedriveJob) -> None:
-    if not (rights.may_redrive(by) or rights.may_approve_redrive(by, job)):
+    if not rights.may_cancel_redrive(by, job):
         raise NotAllowed("Only people on call and approvers can cancel a redrive.", ASK_ON_CALL)
+
+
+def require_schedule_canceller(by: Person, schedule: ScheduledRelease) -> None:
+    if not rights.may_cancel_schedule(by, schedule):
+        raise NotAllowed("Only approvers can cancel a scheduled release.", "Ask an approver.")
 
 
 def require_thread_resolver(by: Person, thread: Thread) -> None:

@@ -1,6 +1,6 @@
 """Whether a user may do something."""
 
-from django.db.models import Exists, OuterRef, Q, QuerySet, Value
+from django.db.models import Exists, Model, OuterRef, Q, QuerySet, Value
 
 from registry.access import scoping
 from registry.models import (
@@ -17,6 +17,7 @@ from registry.models import (
     RedriveJob,
     Review,
     ReviewMode,
+    ScheduledRelease,
     SourceDestination,
     System,
     Team,
@@ -49,7 +50,22 @@ def may_read_audit_log(person: Person) -> bool:
 
 def may_read_people(person: Person) -> bool:
     """Whether the user may list everyone's roles and ways to sign in: administrators and auditors."""
-    return bool(get_permissions(person) & {"manage_catalog", "audit"})
+    return bool(get_permissions(person) & {"manage_catalog", "audit"}) or is_superuser(person)
+
+
+def may_manage_people(person: Person) -> bool:
+    return may_manage_catalog(person) or is_superuser(person)
+
+
+def is_superuser(person: Person) -> bool:
+    """Whether the user may take over any account. The flag has no effect for external users and auditors."""
+    if not (person.is_superuser and person.is_active) or person.is_external:
+        return False
+    return person.is_only_reading or may_change(person)
+
+
+def may_open_admin(person: Person) -> bool:
+    return person.is_active and person.is_staff and not person.is_external
 
 
 def may_read_brokers(person: Person) -> bool:
@@ -96,6 +112,11 @@ def may_read_messages(person: Person, source: int) -> bool:
 def may_change(person: Person) -> bool:
     """Whether the user may change anything but their own account. Auditors may not, whatever other roles they have."""
     return not has_permission(person, "audit")
+
+
+def may_act_on(person: Person, row: Model) -> bool:
+    """Whether the user sees the row, and may change anything at all."""
+    return person.is_active and may_change(person) and scoping.is_visible(row, person)
 
 
 def select_editable_integrations(person: Person) -> QuerySet[Integration]:
@@ -146,6 +167,10 @@ def may_release(person: Person) -> bool:
     return has_permission(person, "approve_revision")
 
 
+def may_cancel_schedule(person: Person, schedule: ScheduledRelease) -> bool:
+    return may_release(person) or (may_manage_people(person) and not may_release(schedule.scheduled_by))
+
+
 def may_override(person: Person) -> bool:
     """Whether the user may temporarily override live settings."""
     return has_permission(person, "override_settings")
@@ -182,6 +207,17 @@ def may_approve_redrive(person: Person, job: RedriveJob) -> bool:
     )
 
 
+def may_control_redrive(person: Person, job: RedriveJob) -> bool:
+    return may_redrive(person) and scoping.is_visible(job, person)
+
+
+def may_cancel_redrive(person: Person, job: RedriveJob) -> bool:
+    """Administrators may once its requester has lost the right."""
+    if may_redrive(person) or may_approve_redrive(person, job):
+        return True
+    return may_manage_people(person) and not may_control_redrive(job.requested_by, job)
+
+
 def may_reveal(person: Person) -> bool:
     """Whether the user may reveal hidden values of dead letters, with a reason."""
     return has_permission(person, "reveal_letters")
@@ -193,13 +229,21 @@ def may_manage_sources(person: Person, owner: Integration | Team) -> bool:
     """
     if has_permission(person, "manage_catalog"):
         return True
-    lead_memberships = Membership.objects.filter(person=person, is_lead=True)
+    lead_memberships = _select_memberships(person).filter(is_lead=True)
     if isinstance(owner, Team):
         lead_memberships = lead_memberships.filter(team=owner)
     else:
         teams = IndexedParty.objects.filter(revision=owner.in_force_id).exclude(team_slug="")
         lead_memberships = lead_memberships.filter(team__slug__in=teams.values("team_slug"))
     return person.is_active and not person.is_external and lead_memberships.exists()
+
+
+def _select_memberships(person: Person) -> QuerySet[Membership]:
+    """Select the memberships that let the user change something. An auditor's don't."""
+    memberships = Membership.objects.filter(person=person)
+    if person.is_only_reading:
+        return memberships
+    return memberships.filter(~person.has_any("audit"))
 
 
 def select_teams_for_sources(person: Person) -> QuerySet[Team]:
@@ -210,14 +254,14 @@ def select_teams_for_sources(person: Person) -> QuerySet[Team]:
         return Team.objects.none()
     if get_permissions(person) & {"manage_catalog", "redrive_letters"}:
         return Team.objects.all()
-    return Team.objects.filter(memberships__person=person, memberships__is_lead=True)
+    return Team.objects.filter(pk__in=_select_memberships(person).filter(is_lead=True).values("team"))
 
 
 def may_add_sources(person: Person) -> bool:
     """Whether the user may add a source for some team, even if there is no team yet."""
     if not may_read_brokers(person) or person.is_external:
         return False
-    is_lead = Exists(Membership.objects.filter(person=person, is_lead=True))
+    is_lead = Exists(_select_memberships(person).filter(is_lead=True))
     return Person.objects.filter(is_lead | person.has_any("manage_catalog", "redrive_letters"), pk=person.pk).exists()
 
 
@@ -268,7 +312,7 @@ def may_comment(person: Person) -> bool:
     """Whether the user may comment in reviews: authors, approvers, and members of any team."""
     if has_permission(person, "write_record") or has_permission(person, "approve_revision"):
         return True
-    return bool(person.is_active and Membership.objects.filter(person=person).exists())
+    return bool(person.is_active and _select_memberships(person).exists())
 
 
 def may_report_results(by: Person | System, integration: Integration) -> bool:
@@ -305,11 +349,21 @@ def may_issue_tokens(person: Person) -> bool:
 
 
 def may_revoke(person: Person, token: Token) -> bool:
-    return person.pk in (token.person_id, token.created_by_id) or has_permission(person, "manage_catalog")
+    """Having issued a token gives no right over it."""
+    return person.pk == token.person_id or may_manage_people(person)
+
+
+def may_revise(person: Person, review: Review) -> bool:
+    if person.pk == review.submitted_by_id:
+        return may_change(person)
+    return may_edit(person, review.integration)
 
 
 def may_withdraw(person: Person, review: Review) -> bool:
-    return person.pk == review.submitted_by_id or may_edit(person, review.integration)
+    """Administrators may once its author has lost access."""
+    if may_revise(person, review):
+        return True
+    return may_manage_people(person) and not may_act_on(review.submitted_by, review.integration)
 
 
 def select_contributions_since_approval(integration: Integration) -> QuerySet[Contribution]:

@@ -18,10 +18,11 @@ from registry.models import (
     ReviewMode,
     Role,
     SignOff,
+    filter_acting,
     filter_by_permission,
 )
 
-from .rights import has_permission, select_contributions_since_approval
+from .rights import get_permissions, has_permission, may_change, select_contributions_since_approval
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +58,7 @@ def may_request_changes(person: Person, review: Review, offers: list[RoleOffer] 
     `offers` is the result of `list_role_offers`, if the caller already has it.
     """
     if any(sign_off.person_id == person.pk and sign_off.voided_at is None for sign_off in review.sign_offs.all()):
-        return True
+        return may_change(person)
     offers = list_role_offers(person, review) if offers is None else offers
     return any(offer.allowed for offer in offers if offer.role != Role.AUTHOR)
 
@@ -75,8 +76,8 @@ def select_deputies(holder: Person) -> QuerySet[Person]:
             pk__in=Membership.objects.filter(has_role).values("person")
         )
     if has_permission(holder, "approve_revision"):
-        condition |= Q(pk__in=Person.objects.filter(filter_by_permission("approve_revision")).values("pk"))
-    return scoping.select_people().filter(condition, is_active=True, is_machine=False).exclude(pk=holder.pk)
+        condition |= filter_by_permission("approve_revision")
+    return scoping.select_people().filter(condition, filter_acting(), is_machine=False).exclude(pk=holder.pk)
 
 
 def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:
@@ -106,9 +107,10 @@ class _Eligibility:
 
     def __init__(self, person: Person, review: Review, sign_offs: list[SignOff]) -> None:
         self.person = person
+        self.granted = get_permissions(person)
         self.review = review
         self.standing = sign_offs
-        delegations = Delegation.objects.in_force(timezone.now()).filter(delegate=person, holder__is_active=True)
+        delegations = Delegation.objects.usable(timezone.now()).filter(delegate=person)
         self.delegations = {
             delegation.holder_id: delegation
             for delegation in delegations.select_related("holder").order_by("starts_at", "id")
@@ -146,6 +148,8 @@ class _Eligibility:
             return "Your account is disabled."
         if self.person.is_machine:
             return "Machine accounts can't sign."
+        if "audit" in self.granted:
+            return "Auditors can't sign."
         if len(role_sign_offs) >= minimum:
             return f"Signed by {', '.join(sign_off.full_name for sign_off in role_sign_offs)}."
         if own_sign_off and own_sign_off.person_id != self.person.pk:
@@ -172,7 +176,7 @@ class _Eligibility:
     def _check_alone(self) -> str:
         if Organisation.load_review_mode() != ReviewMode.ALONE:
             return "Working alone has been turned off. Withdraw this review and submit it again."
-        if not has_permission(self.person, "approve_revision"):
+        if "approve_revision" not in self.granted:
             return "Only approvers can approve alone. Withdraw this review and submit it again."
         return ""
 
@@ -197,7 +201,7 @@ class _Eligibility:
             return f"Only another lead or a team member can sign this for {authority.name}."
         if role in TEAM_ROLES:
             return self._check_team_member(role, self.person)
-        if has_permission(self.person, "approve_revision"):
+        if "approve_revision" in self.granted:
             return ""
         return f"Only another approver can approve for {authority.name}."
 
@@ -226,7 +230,8 @@ class _Eligibility:
         return f"Only a lead of the {SIDES[role]}'s team signs this ({team_names})."
 
     def _check_approver(self, authority: Person) -> str:
-        if not has_permission(authority, "approve_revision"):
+        granted = self.granted if authority == self.person else get_permissions(authority)
+        if "approve_revision" not in granted:
             return "Only approvers can sign this."
         contributions = select_contributions_since_approval(self.review.integration)
         if contributions.filter(person=self.person).exists():

@@ -5,5 +5,5 @@
 
 from .findings import redact, redact_stored
 from .people import select_people
-from .statements import Scope, admit, build_cache_key, get_restricted_user, lift_limits
+from .statements import Scope, admit, build_cache_key, get_restricted_user, is_visible, lift_limits
 from .tables import select_own_integrations

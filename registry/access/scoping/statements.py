@@ -11,6 +11,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from django.db import connection
+from django.db.models import Model
 
 from registry.models import Person
 
@@ -74,6 +75,16 @@ def restrict_sql(sql: str, person: Person) -> str:
     if start := _WITH.match(sql):
         return f"{start[0]}{definitions}, {sql[start.end() :]}"
     return f"WITH {definitions} {sql}"
+
+
+def is_visible(row: Model, person: Person) -> bool:
+    """Whether a request of this user would find the row."""
+    if not person.is_restricted:
+        return True
+    sql = f"SELECT 1 FROM {row._meta.db_table} WHERE id = %s"  # noqa: S608 - the name of a table
+    with lift_limits(), connection.cursor() as cursor:
+        cursor.execute(restrict_sql(sql, person), [row.pk])
+        return cursor.fetchone() is not None
 
 
 def admit(person: Person) -> None:

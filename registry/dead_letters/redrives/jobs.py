@@ -162,12 +162,8 @@ def create_draft(
 def select_approvers(job: RedriveJob) -> QuerySet[Person]:
     """Select the users who may approve the redrive; see `permissions.may_approve_redrive`."""
     may_approve = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
-    return (
-        Person.objects.filter(may_approve, is_active=True)
-        .exclude(pk=job.requested_by_id)
-        .distinct()
-        .order_by("username")
-    )
+    people = Person.objects.filter(may_approve, is_machine=False).exclude(pk=job.requested_by_id)
+    return people.order_by("username")
 
 
 @transaction.atomic

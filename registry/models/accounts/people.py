@@ -11,6 +11,8 @@ from django.db.models.expressions import RawSQL
 from ..checks import SLUG, set_exactly_when
 from ..sql import Sql
 
+AUDIT = "audit"
+"""Whoever has this permission changes nothing, whatever other roles they have."""
 INTERNAL_ONLY = ("manage_catalog", "write_any_record")
 """Permissions that have no effect for external users, because they reach beyond their own teams."""
 NAME_SQL = "coalesce(nullif(trim(first_name || ' ' || last_name), ''), username)"
@@ -23,6 +25,13 @@ _GRANTED = """
         WHERE group_id = ANY(ARRAY(SELECT group_id FROM registry_person_groups WHERE person_id = %s))))
     AND (SELECT app_label FROM django_content_type WHERE id = content_type_id) = 'registry' AND codename <> ALL(%s)
 """
+_PERMISSION = """SELECT id FROM auth_permission WHERE codename = %s
+    AND (SELECT app_label FROM django_content_type WHERE id = content_type_id) = 'registry'"""
+_GRANTEES = f"""
+    SELECT person_id FROM registry_person_user_permissions WHERE permission_id IN ({_PERMISSION})
+    UNION ALL SELECT person_id FROM registry_person_groups JOIN auth_group_permissions USING (group_id)
+    WHERE permission_id IN ({_PERMISSION})
+"""  # noqa: S608 - made of constants
 
 
 def select_display_name(field: str) -> Sql:
@@ -32,10 +41,35 @@ def select_display_name(field: str) -> Sql:
 
 
 def filter_by_permission(codename: str) -> Q:
-    """Select users with this permission of the registry, granted directly or through a group. May return duplicates."""
-    lookups = {"codename": codename, "content_type__app_label": "registry"}
-    direct_grant = Q(**{f"user_permissions__{name}": value for name, value in lookups.items()})
-    return direct_grant | Q(**{f"groups__permissions__{name}": value for name, value in lookups.items()})
+    """Select the users who can use this permission now, by the rules of `keep_effective`."""
+    condition = filter_by_grant(codename) & filter_acting()
+    if codename in INTERNAL_ONLY:
+        condition &= Q(is_external=False)
+    return condition
+
+
+def filter_acting(field: str = "") -> Q:
+    """Select the users who may change anything, or the rows whose `field` is such a user."""
+    prefix = field and f"{field}__"
+    return Q((f"{prefix}is_active", True)) & ~Q((f"{prefix}pk__in", _select_grantees(AUDIT)))
+
+
+def filter_by_grant(codename: str) -> Q:
+    """Select the users who were given this permission, whether or not it has an effect."""
+    return Q(pk__in=_select_grantees(codename))
+
+
+def _select_grantees(codename: str) -> RawSQL:
+    return RawSQL(_GRANTEES, (codename, codename))  # noqa: S611
+
+
+def keep_effective(granted: frozenset[str], *, is_external: bool) -> frozenset[str]:
+    """Return those of a user's permissions that have an effect."""
+    if AUDIT in granted:
+        return frozenset({AUDIT})
+    if is_external:
+        return granted.difference(INTERNAL_ONLY)
+    return granted
 
 
 class Person(AbstractUser):
@@ -68,6 +102,9 @@ class Person(AbstractUser):
     )
     """The user who answers for a machine account."""
 
+    is_only_reading = False
+    """Set during a token's request that saves nothing. An auditor's other roles then count, so that it can plan."""
+
     class Meta:
         verbose_name_plural = "people"
         constraints = (
@@ -84,16 +121,24 @@ class Person(AbstractUser):
     @cached_property
     def is_restricted(self) -> bool:
         """Whether the user sees only their own teams' integrations. An auditor from another company sees all."""
-        return self.is_external and "audit" not in self.get_granted_codenames()
+        return self.is_external and AUDIT not in self.get_granted_codenames()
 
     def get_granted_codenames(self) -> frozenset[str]:
-        """The user's permissions of the registry, granted directly or through a group. Superusers have none."""
+        """The user's effective permissions, granted directly or through a group. Superusers have none."""
         with connection.cursor() as cursor:
             cursor.execute(_GRANTED, self._build_granted_params())
-            return frozenset(codename for (codename,) in cursor.fetchall())
+            granted = frozenset(codename for (codename,) in cursor.fetchall())
+        if self.is_only_reading:
+            return granted
+        return keep_effective(granted, is_external=self.is_external)
 
     def has_any(self, *codenames: str) -> Q:
         """The condition that the user has one of these permissions, as a part of another query."""
+        if self.is_only_reading or AUDIT in codenames:
+            return self._was_granted(*codenames)
+        return self._was_granted(*codenames) & ~self._was_granted(AUDIT)
+
+    def _was_granted(self, *codenames: str) -> Q:
         parameters = (*self._build_granted_params(), list(codenames))
         return Q(RawSQL(f"EXISTS ({_GRANTED} AND codename = ANY(%s))", parameters, models.BooleanField()))  # noqa: S611
 

@@ -6,7 +6,7 @@ from typing import Self
 from django.db import models
 from django.db.models import Count, Exists, F, OuterRef, Q
 
-from ..accounts.people import Person, filter_by_permission
+from ..accounts.people import Person
 from ..checks import both_or_neither, set_exactly_when
 from .letters import DeadLetter, PayloadEdit
 from .sources import DeadLetterSource
@@ -50,14 +50,6 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
     def under_way(self) -> Self:
         """Select redrives that haven't ended, including drafts."""
         return self.exclude(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
-
-    def waiting_for(self, person: Person) -> Self:
-        """Select redrives that the user may approve as second user; see `permissions.may_approve_redrive`."""
-        approvers = Person.objects.filter(
-            filter_by_permission("redrive_letters") | filter_by_permission("approve_revision"), is_active=True
-        )
-        awaiting_approval = self.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=person)
-        return awaiting_approval.filter(Exists(approvers.filter(pk=person.pk)))
 
 
 class RedriveJob(models.Model):

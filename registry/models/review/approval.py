@@ -8,7 +8,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Q
 
-from ..accounts.people import Person
+from ..accounts.people import Person, filter_acting
 from ..checks import both_or_neither
 
 
@@ -82,6 +82,13 @@ class DelegationQuerySet(models.QuerySet["Delegation"]):
     def in_force(self, at: datetime) -> Self:
         """Select the delegations that are valid at this time."""
         return self.filter(starts_at__lte=at, ends_at__gt=at, revoked_at__isnull=True)
+
+    def usable(self, at: datetime) -> Self:
+        """Leave out those of a person who may sign nothing."""
+        return self.in_force(at).filter(filter_acting("holder"), filter_acting("delegate"))
+
+    def not_ended(self, at: datetime) -> Self:
+        return self.filter(ends_at__gt=at, revoked_at__isnull=True)
 
 
 class Delegation(models.Model):

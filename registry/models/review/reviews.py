@@ -16,7 +16,7 @@ from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, docume
 from registry.design.record.upgrades import FORMAT, upgrade
 from registry.migrations._defaults import build_default_requirement
 
-from ..accounts.people import Person, filter_by_permission
+from ..accounts.people import AUDIT, Person, filter_by_permission
 from ..authoring.integrations import Integration
 from ..authoring.revisions import Contribution, Revision
 from ..checks import SHA256, both_or_neither, set_exactly_when
@@ -126,7 +126,10 @@ class ReviewQuerySet(models.QuerySet["Review"]):
 
         This includes signing for absent users who delegated it.
         """
-        identities = _load_identities(person)
+        granted = person.get_granted_codenames()
+        if AUDIT in granted or person.is_machine or not person.is_active:
+            return self.annotate(role=Value("")).none()
+        identities = _load_identities(person, may_approve="approve_revision" in granted)
         role_cases = [When(self._lacks(Role.AUTHOR) & Q(submitted_by=person), then=Value(Role.AUTHOR.value))]
         for role, may_sign in (
             (
@@ -198,9 +201,7 @@ class _Identity:
 
 
 def _find_approvers(person: Person, absent: list[int]) -> set[int]:
-    """Return who can approve: the user, and if they can, those of the absent users who can too."""
-    if "approve_revision" not in person.get_granted_codenames():
-        return set()
+    """Return an approver, and those of the absent users who are approvers too."""
     others = (
         Person.objects.filter(filter_by_permission("approve_revision"), pk__in=absent).values_list("pk", flat=True)
         if absent
@@ -209,11 +210,11 @@ def _find_approvers(person: Person, absent: list[int]) -> set[int]:
     return {person.pk, *others}
 
 
-def _load_identities(person: Person) -> list[_Identity]:
+def _load_identities(person: Person, *, may_approve: bool) -> list[_Identity]:
     """Return the identities of the user. Evaluated first, so that the query for reviews only contains conditions that
     can be met.
     """
-    holders = Delegation.objects.in_force(timezone.now()).filter(delegate=person).values_list("holder", flat=True)
+    holders = Delegation.objects.usable(timezone.now()).filter(delegate=person).values_list("holder", flat=True)
     people = [person.pk, *holders]
     memberships: defaultdict[int, list[tuple[str, bool]]] = defaultdict(list)
     team_roles: defaultdict[int, set[Role]] = defaultdict(set)
@@ -222,14 +223,16 @@ def _load_identities(person: Person) -> list[_Identity]:
         merged_by_team[row.slug] = json.loads(row.merged_teams)
         memberships[row.person_id].append((row.slug, row.is_lead))
         team_roles[row.person_id].update(role for role, column in TEAM_ROLES.items() if getattr(row, column))
-    approvers = _find_approvers(person, people[1:])
+    approvers = _find_approvers(person, people[1:]) if may_approve else set()
     own_memberships = memberships[person.pk]
     leads_any = any(is_lead for _, is_lead in own_memberships)
     teams = {slug for slug, _ in own_memberships}
     identities = []
     for person_id in people:
-        # A delegate must also lead a team, or belong to the team of the absent lead.
-        leads = frozenset(slug for slug, is_lead in memberships[person_id] if is_lead and (leads_any or slug in teams))
+        leads = frozenset(slug for slug, is_lead in memberships[person_id] if is_lead)
+        # A delegate must also lead a team, or belong to a team of the absent lead.
+        if not leads_any and leads.isdisjoint(teams):
+            leads = frozenset()
         merged_teams: dict[str, int] = {}
         for slug in leads:
             merged_teams |= merged_by_team[slug]

@@ -41,7 +41,9 @@ def update_all_due_dates() -> None:
 
 
 def may_confirm(by: Person, integration: Integration) -> bool:
-    return by.pk == integration.owner_id or permissions.may_edit(by, integration)
+    if by.pk == integration.owner_id:
+        return permissions.may_change(by)
+    return permissions.may_edit(by, integration)
 
 
 @transaction.atomic

@@ -51,7 +51,7 @@ def schedule(
 
 @transaction.atomic
 def cancel(scheduled: ScheduledRelease, *, by: Person, note: str = "") -> ScheduledRelease:
-    permissions.require_schedule_canceller(by)
+    permissions.require_schedule_canceller(by, scheduled)
     note = clean_remark("note", note)
     locks.lock_integration(scheduled.integration_id)
     rows = ScheduledRelease.objects.select_for_update(of=("self",))

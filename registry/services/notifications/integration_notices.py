@@ -118,7 +118,7 @@ def notify_retirement_requested(integration: Integration) -> None:
     """Notify all users who can confirm the request, and those responsible for the integration."""
     by = integration.retirement_requested_by
     assert by is not None
-    approvers = set(Person.objects.filter(filter_by_permission("approve_revision"), is_active=True))
+    approvers = set(Person.objects.filter(filter_by_permission("approve_revision")))
     notify(
         (approvers | find_responsible_people(integration)) - {by},
         "integration.retirement_requested",

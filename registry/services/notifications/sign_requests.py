@@ -12,7 +12,7 @@ from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
-from registry.services.signers import find_deputies, get_signed_ids, list_signers
+from registry.services.signers import get_signed_ids, list_deputies, list_signers
 
 MAX_LINES = 15
 MAX_RISKS = 5
@@ -35,10 +35,8 @@ def find_roles(review: Review) -> dict[Person, Role]:
         for person in signers.people:
             if person.pk not in signed_ids:
                 roles.setdefault(person, signers.role)
-    deputies = find_deputies(roles)
-    for person, role in list(roles.items()):
-        if person.pk in deputies and role != Role.AUTHOR:
-            roles.setdefault(deputies[person.pk], role)
+    for deputy, role in list_deputies(review, roles).items():
+        roles.setdefault(deputy, role)
     return roles
 
 

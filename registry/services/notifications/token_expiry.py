@@ -38,11 +38,11 @@ def _find_owners(token: Token) -> set[Person]:
         return set()
     if token.person and not token.person.is_machine:
         return {token.person}
-    owners = {token.created_by.owner or token.created_by}
+    administrators = set(Person.objects.filter(filter_by_permission("manage_catalog")))
+    owners = {token.created_by.owner or token.created_by} & administrators
     if token.person and token.person.owner:
         owners.add(token.person.owner)
     if token.system and token.system.team_id:
         owners.update(Person.objects.filter(memberships__team=token.system.team_id, memberships__is_lead=True))
-    administrators = set(Person.objects.filter(filter_by_permission("manage_catalog"), is_active=True))
     # One of those who are told must be able to rotate the token.
     return owners if owners & administrators else owners | administrators

@@ -8,7 +8,17 @@ from django.db import transaction
 from django.db.models import Q
 from django.utils import timezone
 
-from registry.models import SIDES, TEAM_ROLES, Integration, Nudge, Person, Review, Role, filter_by_permission
+from registry.models import (
+    SIDES,
+    TEAM_ROLES,
+    Integration,
+    Nudge,
+    Person,
+    Review,
+    Role,
+    filter_acting,
+    filter_by_permission,
+)
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import review_notices
@@ -68,4 +78,4 @@ def _find_escalation_recipients(review: Review) -> Iterator[Person]:
         condition |= Q(**{f"memberships__team__{TEAM_ROLES[role]}": True})
     if Role.APPROVER in missing:
         condition |= filter_by_permission("approve_revision")
-    yield from Person.objects.filter(condition, is_active=True).distinct().order_by("pk")
+    yield from Person.objects.filter(condition, filter_acting()).distinct().order_by("pk")
