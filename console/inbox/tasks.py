@@ -140,8 +140,8 @@ def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRo
     if not works_alone:
         ended = ended.exclude(begun_by=by)
     overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))
-    rows = problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks"))
-    return (replace(row, urgency=DUE, action="Review") for row in rows)
+    rows = problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks"), by)
+    return (replace(row, urgency=DUE) for row in rows)
 
 
 def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, get_args
 
 from django.db.models import Count, Q, QuerySet
@@ -134,7 +134,8 @@ class Sources:
 
     def read_overrides(self) -> Results:
         overrides = Override.objects.select_related("integration", "environment", "begun_by")
-        return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", rows.describe_overrides)
+        describe = partial(rows.describe_overrides, by=self.by)
+        return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", describe)
 
     def read_instances(self) -> Results:
         lags = rows.describe_lags(troubles.list_lags(limit=widen(PAGE_SIZE) + 1))

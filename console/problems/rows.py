@@ -9,11 +9,12 @@ from django.urls import reverse
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
 from console.problems import outage_cards
 from console.templatetags.formatting import describe_instances
+from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import join_words
 from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
-from registry.models import Alert, DeadLetterSource, Observation, Override, SurveyFinding
+from registry.models import Alert, DeadLetterSource, Observation, Override, Person, SurveyFinding
 from registry.services.authoring import older_versions
 from registry.services.live import troubles
 from registry.services.monitoring.outages import Caller, Outage
@@ -122,9 +123,13 @@ def describe_unread_sources(sources: Iterable[DeadLetterSource]) -> Iterator[Act
         )
 
 
-def describe_overrides(overrides: Iterable[Override]) -> Iterator[ActionRow]:
+def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[ActionRow]:
+    may_review: dict[bool, bool] = {}
     for override in overrides:
         has_ended = override.ended_at is not None
+        is_own = override.begun_by_id == by.pk
+        if has_ended and is_own not in may_review:
+            may_review[is_own] = permissions.may_review_override(by, override)
         yield ActionRow(
             DISCUSSION if has_ended else DUE,
             override.ended_at or override.expires_at,
@@ -134,7 +139,7 @@ def describe_overrides(overrides: Iterable[Override]) -> Iterator[ActionRow]:
             override.environment.name,
             f"{override.begun_by.name}: {override.reason}",
             reverse("override", args=[override.integration.slug, override.pk]),
-            "Show",
+            "Review" if has_ended and may_review[is_own] else "Show",
         )
 
 

@@ -1,11 +1,15 @@
 """Decides when a notification is mailed, and makes one mail of those that wait for the same person."""
 
+from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
+from itertools import chain
 from typing import Any
 
+from django.conf import settings
 from django.utils import timezone
 
-from registry.models import OutboxMessage, Person
+from registry.models import Notice, OutboxMessage, Person
+from registry.services import recipients
 
 BURST = "burst"
 DAILY = "daily"
@@ -41,6 +45,18 @@ def choose_batch(person: Person, kind: str) -> str | None:
     return None
 
 
+def build_payloads(notices: Iterable[Notice]) -> list[dict[str, Any]]:
+    """Accounts that share an address get one e-mail for the same text."""
+    mails: dict[tuple[str, str, str], dict[str, Any]] = {}
+    for notice in notices:
+        if batch := choose_batch(notice.person, notice.kind):
+            address = notice.person.email
+            text = f"{notice.text}\n\n{settings.PUBLIC_URL.rstrip('/')}{notice.url}"
+            mail = {"to": address, "subject": notice.title, "text": text, "kind": notice.kind, "batch": batch}
+            mails.setdefault((address, notice.title, text), {**mail, "notices": []})["notices"].append(notice.pk)
+    return [mails[key] for key in sorted(mails)]
+
+
 def compute_due_time(batch: str | None, now: datetime) -> datetime:
     if batch == BURST:
         return now + QUIET_TIME
@@ -74,6 +90,22 @@ def gather(message: OutboxMessage) -> bool:
     return True
 
 
+def keep_permitted(message: OutboxMessage) -> bool:
+    """Take out what its reader may no longer get. If nothing is left, delete the message and return False."""
+    keys = message.payload.get("notices", ())
+    notices = Notice.objects.filter(pk__in=keys).prefetch_related("person")
+    permitted = [notice for notice in notices if recipients.may_be_mailed(notice, message.payload["to"])]
+    if len(permitted) == len(keys):
+        return True
+    payloads = build_payloads(permitted)
+    if not payloads:
+        message.delete()
+        return False
+    message.payload = _merge(payloads) if len(payloads) > 1 else payloads[0]
+    message.save(update_fields=("payload",))
+    return True
+
+
 def _merge(payloads: list[dict[str, Any]]) -> dict[str, Any]:
     """Requests come before news. After the first ones, each has only its subject and its link."""
     mails = sorted(payloads, key=lambda mail: mail["kind"].startswith(NEWS_KINDS))
@@ -85,4 +117,5 @@ def _merge(payloads: list[dict[str, Any]]) -> dict[str, Any]:
     subject = f"{mails[0]['subject']} (and {len(mails) - 1:,} more)"
     if len({mail["kind"] for mail in mails}) > 1:
         subject = f"{len(mails):,} notifications of different kinds, including “{mails[0]['subject']}”"
-    return {"to": mails[0]["to"], "subject": subject, "text": "\n\n----------\n\n".join(sections)}
+    keys = list(chain.from_iterable(mail.get("notices", ()) for mail in mails))
+    return {"to": mails[0]["to"], "notices": keys, "subject": subject, "text": "\n\n----------\n\n".join(sections)}

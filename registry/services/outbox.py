@@ -78,7 +78,7 @@ class OutboxChannel:
     def lock_next(self) -> OutboxMessage | None:
         due = OutboxMessage.objects.due().filter(kind__in=KINDS_BY_DESTINATION[self.destination])
         while message := due.order_by("next_attempt_at", "id").select_for_update(skip_locked=True).first():
-            if mail_batches.gather(message):
+            if mail_batches.gather(message) and mail_batches.keep_permitted(message):
                 return message
         return None
 

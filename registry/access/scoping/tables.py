@@ -60,6 +60,12 @@ _OWN_SYSTEMS = "SELECT slug FROM public.registry_system WHERE team_id IN (TABLE 
 # Not `scope_party`, because anybody can name any system in a draft.
 _OWN_TRAFFIC = f"""({_OF_INTEGRATION} OR integration_id IS NULL
     AND consumer IN ({_OWN_SYSTEMS}) AND provider IN (SELECT slug FROM scope_system))"""
+_NOTICE = f"""person_id = {{person}} AND CASE
+    WHEN starts_with(url, '/integrations/') THEN split_part(url, '/', 3) IN (SELECT slug FROM scope_integration)
+    WHEN starts_with(url, '/change-sets/') THEN split_part(url, '/', 3) IN (SELECT id::text FROM ({_CHANGE_SETS}) own)
+    WHEN starts_with(url, '/dead-letters/redrives/') THEN split_part(url, '/', 4) IN (
+        SELECT id::text FROM public.registry_redrivejob WHERE source_id IN (SELECT id {_SOURCES}))
+    ELSE true END"""
 
 CONDITIONS = {
     "registry_integration": "id IN (SELECT id FROM scope_integration)",
@@ -107,7 +113,7 @@ CONDITIONS = {
     "registry_announceddeprecation": "false",
     "registry_savedview": "owner_id = {person}",
     "registry_listpreference": "person_id = {person}",
-    "registry_notice": "person_id = {person}",
+    "registry_notice": _NOTICE,
     "registry_token": "person_id = {person}",
     "registry_upload": "person_id = {person}",
     **dict.fromkeys(

@@ -17,7 +17,7 @@ from registry.models import Membership, Person, Team
 from registry.services import locks, obstacles
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
-from registry.services.notifications import review_notices
+from registry.services.notifications import notices, review_notices
 from registry.services.validation import Validator, clean_line
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -171,6 +171,8 @@ def grant(person: Person, access: Access) -> Access:
     before = get_access(person)
     if access == before:
         return before
+    if access.is_external and not before.is_external:
+        notices.delete_internal(person)
     person.is_external = access.is_external
     if ADMINISTRATORS in before.roles ^ access.roles:
         # The menu shows the settings to staff. A superuser could give themselves the role back.

@@ -8,6 +8,7 @@ from registry.models import (
     Reorganisation,
     Token,
     Webhook,
+    filter_by_permission,
 )
 from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
@@ -44,9 +45,10 @@ def notify_reorganised(row: Reorganisation, person: Person, lines: list[str], pa
 
 
 def notify_webhook_disabled(webhook: Webhook) -> None:
-    """Notify the creator of a webhook that it was disabled."""
+    """Notify the creator of a webhook that it was disabled, or all administrators if the creator is none any more."""
+    administrators = set(Person.objects.filter(filter_by_permission("manage_catalog"), is_machine=False))
     notify(
-        [webhook.created_by],
+        administrators & {webhook.created_by} or administrators,
         "webhook.gone",
         f"Switched off: webhook {webhook.name}",
         f"The receiver of {webhook.name} answered 410 Gone. No more events are sent to it.",

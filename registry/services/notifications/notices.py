@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable
 
-from django.conf import settings
 from django.db.models import CharField, Func, Value
 from django.utils import timezone
 
@@ -63,23 +62,17 @@ def notify_each(texts: dict[Person, str], kind: str, title: str, target: str | R
     title = secret_text.mask(title)
     texts = {person: secret_text.mask(text) for person, text in texts.items()}
     now = timezone.now()
-    Notice.objects.bulk_create(
+    notices = Notice.objects.bulk_create(
         Notice(person=person, kind=kind, title=title[:300], text=texts[person], url=url, at=now)
         for person, url in urls.items()
     )
-    mails = {}
-    for person, url in urls.items():
-        if batch := mail_batches.choose_batch(person, kind):
-            text = f"{texts[person]}\n\n{settings.PUBLIC_URL.rstrip('/')}{url}"
-            mails[person.email, text] = {
-                "to": person.email,
-                "subject": title,
-                "text": text,
-                "kind": kind,
-                "batch": batch,
-            }
-    if mails:
-        outbox.put("mail", *(mails[key] for key in sorted(mails)))
+    if mails := mail_batches.build_payloads(notices):
+        outbox.put("mail", *mails)
+
+
+def delete_internal(person: Person) -> None:
+    """For someone who becomes external. A notice about a change set or a reorganisation may name any record."""
+    Notice.objects.filter(person=person).exclude(url__regex="^/(integrations|dead-letters)/").delete()
 
 
 def may_open(person: Person, url: str) -> bool:
