@@ -39,7 +39,7 @@ from registry.services.monitoring import (
     synthetic_runs,
 )
 from registry.services.monitoring.observations import comparing, past, reading
-from registry.services.notifications import deliveries, token_expiry
+from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
 from registry.services.review import reminders
 
@@ -212,7 +212,9 @@ keep_time = define(
     rollouts.watch,
     delegations.announce_started,
 )
-recheck = define("recheck", rechecks.recheck, obstacles.check_due)
+recheck = define(
+    "recheck", rechecks.recheck, obstacles.check_due, delegations.announce_lapsed, redrive_notices.announce_unattended
+)
 remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
 announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
 survey = define("survey", surveys.run)

@@ -22,7 +22,7 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Delegation, Person, Token
-from registry.services.accounts import tokens
+from registry.services.accounts import delegations, tokens
 from registry.support import released_api
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
@@ -128,6 +128,8 @@ def _select_tokens(by: Person) -> QuerySet[Token]:
 
 def _build_context(by: Person) -> dict[str, object]:
     may_issue = permissions.may_issue_tokens(by)
+    own_delegations = Delegation.objects.not_ended(timezone.now()).filter(Q(holder=by) | Q(delegate=by))
+    own_delegations = own_delegations.select_related("holder", "delegate")
     return {
         "tokens": shorten(_select_tokens(by), MAX_TOKENS, "tokens"),
         "personal_form": PersonalTokenForm(),
@@ -137,9 +139,6 @@ def _build_context(by: Person) -> dict[str, object]:
         "releases": released_api.list_releases(),
         "now": timezone.now(),
         "away_form": AwayForm(by=by),
-        "delegations": Delegation.objects.filter(Q(holder=by) | Q(delegate=by), ends_at__gt=timezone.now())
-        .filter(revoked_at__isnull=True)
-        .select_related("holder", "delegate")
-        .order_by("starts_at", "id"),
+        "delegations": [(row, delegations.find_obstacle(row)) for row in own_delegations.order_by("starts_at", "id")],
         "memberships": by.memberships.select_related("team"),
     }

@@ -25,6 +25,7 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
+from registry.services.notifications import redrive_notices
 from registry.support.errors import DomainError, Invalid
 from registry.support.shortening import shorten
 
@@ -123,6 +124,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     return allowed | {
         "has_answers": bool(job.question) and may_answer and request.GET.get("actions") != "all",
         "job": job,
+        "is_unattended": not is_over and not redrive_notices.is_attended(job),
         "source": job.source,
         "progress": progress,
         "parts": parts,

@@ -29,6 +29,7 @@ STEP_KINDS = (
     "review.restarted",
     "review.escalated",
     "review.stuck",
+    "redrive.unattended",
     "revision.approved",
     "integration.retirement_requested",
 )

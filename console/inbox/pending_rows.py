@@ -43,16 +43,18 @@ def _load_reviews_to_sign(by: Person) -> list[Any]:
 
 
 def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
-    """Return the redrives that `permissions.may_second` lets this user approve, and their own that ask something."""
+    """Return the redrives that this user may approve, their own that ask something, and unattended ones."""
     if not granted & {"redrive_letters", "approve_revision"}:
         return []
-    needs_approval = Q(state=RedriveJob.State.AWAITING_APPROVAL) & ~Q(requested_by=by)
-    needs_answer = Q(requested_by=by, is_report_due=True) & ~Q(question="")
-    jobs = RedriveJob.objects.filter(needs_approval | needs_answer)
+    jobs = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
+    if "redrive_letters" in granted:
+        asks_user = Q(requested_by=by) & ~Q(question="")
+        jobs |= RedriveJob.objects.awaiting_decision().filter(asks_user | Q(is_unattended=True))
     source_fields = ("source__integration__name", "source__team__name", "source__broker__environment__name")
     return _load_first(
         jobs.order_by("requested_at", "id"),
         "total",
+        "state",
         "question",
         "source__place",
         "reason",

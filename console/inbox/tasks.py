@@ -20,7 +20,7 @@ from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.design.record.field_names import name_path
-from registry.models import Comment, DeadLetterSource, Integration, Override, Person, Review, Revision
+from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
 from registry.services.monitoring import outages
 from registry.support.shortening import shorten, widen
 
@@ -120,8 +120,9 @@ def _describe_size(review: Any) -> str:
 def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
     for job in jobs:
         urgency, text, action = DUE, f"{job.requested_by.name}: {job.reason}", "Approve"
-        if job.question:
-            urgency, text, action = LATE, f"{job.source.place}: {job.get_question_display()}", "Decide"
+        if job.question or job.state == RedriveJob.State.PAUSED:
+            question = job.get_question_display() or "It is paused."
+            urgency, text, action = LATE, f"{job.source.place}: {question}", "Decide"
         yield ActionRow(
             urgency,
             job.requested_at,

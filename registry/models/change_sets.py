@@ -87,6 +87,8 @@ class ChangeSetRun(models.Model):
     by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     origin = models.JSONField(default=dict)
     """The address and the ID of the request, for the audit log."""
+    token_prefix = models.CharField(max_length=12, blank=True, db_default="")
+    """The token of that request. It is not in `origin`, where a worker of the last release would fail on it."""
     requested_at = models.DateTimeField()
     finished_at = models.DateTimeField(null=True)
 

@@ -64,6 +64,15 @@ def may_request_changes(person: Person, review: Review, offers: list[RoleOffer] 
 
 
 def select_deputies(holder: Person) -> QuerySet[Person]:
+    return scoping.select_people().filter(_filter_deputies(holder))
+
+
+def may_stand_in(delegate: Person, holder: Person) -> bool:
+    with scoping.lift_limits():
+        return Person.objects.filter(_filter_deputies(holder), pk=delegate.pk).exists()
+
+
+def _filter_deputies(holder: Person) -> Q:
     """Select the users who may sign at least one of this user's roles as a delegate, by the rules of `_Eligibility`."""
     memberships = Membership.objects.filter(person=holder)
     teams = memberships.filter(is_lead=True).values("team")
@@ -77,7 +86,7 @@ def select_deputies(holder: Person) -> QuerySet[Person]:
         )
     if has_permission(holder, "approve_revision"):
         condition |= filter_by_permission("approve_revision")
-    return scoping.select_people().filter(condition, filter_acting(), is_machine=False).exclude(pk=holder.pk)
+    return condition & filter_acting() & Q(is_machine=False) & ~Q(pk=holder.pk)
 
 
 def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:

@@ -9,7 +9,7 @@ from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.results import describe_return_time
 from registry.models import DeadLetter, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_SENT
-from registry.services.notifications import integration_notices
+from registry.services.notifications import redrive_notices
 
 
 def send_due() -> None:
@@ -42,7 +42,7 @@ def _send(job: RedriveJob) -> None:
         if progress.result_unknown or progress.uncertain:
             summary += " Check the consumer's log, and decide about those that aren't known."
     jobs.record_event(kind, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
-    integration_notices.notify_redrive(job, kind, title, summary)
+    redrive_notices.notify_redrive(job, kind, title, summary)
 
 
 def _summarize(job: RedriveJob, progress: jobs.Progress) -> str:

@@ -51,6 +51,10 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
         """Select redrives that haven't ended, including drafts."""
         return self.exclude(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
 
+    def awaiting_decision(self) -> Self:
+        """Select started redrives that only continue if a person acts."""
+        return self.under_way().filter(Q(state=RedriveJob.State.PAUSED) | ~Q(question=""), is_report_due=True)
+
 
 class RedriveJob(models.Model):
     """A redrive of messages of one source."""
@@ -136,6 +140,8 @@ class RedriveJob(models.Model):
     question = models.CharField(max_length=20, choices=Question, blank=True, db_default="")
     """What a person has to answer before it continues."""
     is_question_new = models.BooleanField(default=False, db_default=False)
+    is_unattended = models.BooleanField(default=False, db_default=False)
+    """Whether others were told that it waits, and that its requester has lost the right to continue it."""
     is_report_due = models.BooleanField(default=False, db_default=False)
     """Whether it was started, and its requester hasn't been told its result."""
     lease_until = models.DateTimeField(null=True)

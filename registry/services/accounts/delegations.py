@@ -64,7 +64,7 @@ def delegate(
 def announce_started(*, now: datetime | None = None) -> int:
     """Notify both users when a delegation that was created in advance starts. Return how many started."""
     now = now or timezone.now()
-    started_delegations = Delegation.objects.in_force(now).filter(announced_at__isnull=True).order_by("id")
+    started_delegations = Delegation.objects.usable(now).filter(announced_at__isnull=True).order_by("id")
     delegations = list(
         started_delegations.select_for_update(of=("self",), skip_locked=True).select_related("holder", "delegate")
     )
@@ -75,14 +75,38 @@ def announce_started(*, now: datetime | None = None) -> int:
     return len(delegations)
 
 
+def find_obstacle(delegation: Delegation) -> str:
+    """Return why the delegate can sign nothing for the holder, or ""."""
+    holder, delegate = delegation.holder, delegation.delegate
+    for person in (holder, delegate):
+        if not person.is_active:
+            return f"The account of {person.name} is deactivated."
+        if not permissions.may_change(person):
+            return f"{person.name} is an auditor."
+    if not permissions.may_stand_in(delegate, holder):
+        return f"{delegate.name} may not sign any role of {holder.name}."
+    return ""
+
+
+def announce_lapsed() -> None:
+    """Tell both users once. The delegation stays, and works again if the right returns."""
+    for delegation in Delegation.objects.not_ended(timezone.now()).select_related("holder", "delegate"):
+        obstacle = find_obstacle(delegation)
+        outdated = Delegation.objects.filter(pk=delegation.pk, is_lapse_announced=not obstacle)
+        with transaction.atomic():
+            if outdated.update(is_lapse_announced=bool(obstacle)) and obstacle:
+                administration_notices.notify_delegation_lapsed(delegation, obstacle)
+
+
 @transaction.atomic
 def end_delegation(delegation: Delegation, *, by: Person) -> Delegation:
-    """End a delegation early, by either user. Signatures already given remain valid."""
+    """End a delegation early, by either user or an administrator. Signatures already given remain valid."""
     locked_delegation = (
         Delegation.objects.select_for_update(of=("self",)).select_related("holder", "delegate").get(pk=delegation.pk)
     )
-    if by.pk not in (locked_delegation.holder_id, locked_delegation.delegate_id):
-        raise NotAllowed("Only the two people involved can end a delegation.", "Ask one of them.")
+    is_involved = by.pk in (locked_delegation.holder_id, locked_delegation.delegate_id)
+    if not (is_involved or permissions.may_manage_people(by)):
+        raise NotAllowed("Only the two people involved and administrators can end a delegation.", "Ask one of them.")
     if locked_delegation.revoked_at is not None or locked_delegation.ends_at <= timezone.now():
         raise Conflict("This delegation has ended already.", "No action is needed.")
     locks.lock_people([locked_delegation.holder_id])

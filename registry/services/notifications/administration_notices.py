@@ -28,6 +28,13 @@ def notify_delegated(delegation: Delegation, *, has_started: bool) -> None:
     notify([holder], "delegation.given", f"{delegate.name} signs for you {period}", text, page)
 
 
+def notify_delegation_lapsed(delegation: Delegation, obstacle: str) -> None:
+    holder, delegate = delegation.holder, delegation.delegate
+    title = f"{delegate.name} can no longer sign for {holder.name}"
+    text = f"{obstacle} End the delegation under Account, so that someone else can be named."
+    notify([holder, delegate], "delegation.lapsed", title, text, f"{build_path('account')}#away")
+
+
 def notify_reorganisation_requested(row: Reorganisation, people: Iterable[Person]) -> None:
     text = f"{row.requested_by.name} asks for this, and would gain the right to read messages."
     notify(people, "reorganisation.requested", f"To approve: {row.title}", text, build_path("reorganisation", row.pk))

@@ -4,7 +4,6 @@ from datetime import date
 
 from django.db.models import Q
 
-from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding
 from registry.models import (
     Environment,
@@ -12,7 +11,6 @@ from registry.models import (
     IndexedParty,
     Integration,
     Person,
-    RedriveJob,
     Release,
     Revision,
     Rollout,
@@ -167,12 +165,6 @@ def notify_outage(integration: Integration, environment: Environment, text: str)
     title = f"Outage in {environment.name}: {integration.name}"
     page = build_path("integration", integration.slug) + f"?environment={environment.slug}"
     notify(find_responsible_people(integration), "observation.started", title, text, page)
-
-
-def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
-    source = job.source
-    text = f"{summary}\n\nFrom {source.place} to {join_words(job.topics)}, in {source.broker.environment.name}."
-    notify([job.requested_by], kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
 
 
 def find_responsible_people(integration: Integration) -> set[Person]:
