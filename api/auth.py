@@ -13,6 +13,7 @@ from api.bearer import parse_token
 from registry.access import permissions, scoping, withholding
 from registry.models import Person, Token
 from registry.services.accounts import tokens
+from registry.support import origin
 from registry.support.errors import NotAllowed
 
 if TYPE_CHECKING:
@@ -42,6 +43,7 @@ class TokenAuthentication(BaseAuthentication):
             raise AuthenticationFailed(f"{error.message} {error.fix}") from None
         if token is None:
             raise AuthenticationFailed("This token is unknown, expired or revoked.")
+        origin.add_token(token.prefix)
         withholding.admit(token)
         if token.person:
             scoping.admit(token.person)

@@ -6,12 +6,12 @@ from django.db.models import BigIntegerField, Q, Subquery, Value
 from django.db.models.functions import Coalesce, Concat
 from django.http import QueryDict
 
-from registry.models import Event, Integration, Person
-from registry.models.audit import EventQuerySet
-from registry.services.audit import event_names
+from registry.models import Event, Integration, Person, Token
+from registry.models.audit import WITH_TOKEN, EventQuerySet
+from registry.services.audit import event_names, person_history
 from registry.support.shortening import shorten
 
-FILTERS = ("chain", "kind", "actor", "subject", "request", "from", "to")
+FILTERS = ("chain", "kind", "actor", "subject", "request", "about", "token", "from", "to")
 MAX_LENGTH = 300
 MAX_MATCHES = 200
 """The most integrations that a name may match. With more, the name is too short to search by."""
@@ -31,6 +31,11 @@ def select_events(filters: dict[str, str]) -> EventQuerySet:
         events = events.filter(_match_kind(filters["kind"]))
     if filters["actor"]:
         events = events.filter(actor__in=_find_people(filters["actor"]))
+    if filters["about"]:
+        person = Person.objects.filter(username=filters["about"]).first()
+        events = events.filter(person_history.filter_about(person)) if person else events.none()
+    if filters["token"]:
+        events = events.filter(_match_token(filters["token"]))
     if first := parse_day(filters["from"]):
         events = events.filter(at__gte=_to_midnight(first))
     if last := parse_day(filters["to"]):
@@ -78,6 +83,18 @@ def _match_kind(text: str) -> Q:
     ]
     is_beginning = any(kind.startswith(text) for kind in event_names.LABELS)
     return Q(kind__startswith=text) if is_beginning or not kinds else Q(kind__in=kinds)
+
+
+def _match_token(text: str) -> Q:
+    """Match what was done with a token, and to it. The text is its prefix, with or without `reg_`."""
+    prefix = text.lower().removeprefix("reg_").partition("_")[0]
+    condition = Q(subject=f"token/{prefix}")
+    for token in Token.objects.filter(prefix=prefix):
+        # The actor and the time let an index narrow the search.
+        condition |= Q(
+            person_history.filter_by_detail(WITH_TOKEN, prefix), actor=token.person_id, at__gte=token.created_at
+        )
+    return condition
 
 
 def _find_people(text: str) -> list[int]:

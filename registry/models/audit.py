@@ -12,6 +12,8 @@ from .accounts.people import Person
 SAVED = "revision.saved"
 IMPORTED = "revision.imported"
 """A save from an imported file. It has a kind of its own, so that it can be searched for."""
+WITH_TOKEN = "with_token"  # noqa: S105 - a key
+"""The key in an event's data for the prefix of the token with which its actor acted."""
 
 
 class EventQuerySet(models.QuerySet["Event"]):
@@ -85,6 +87,10 @@ class Event(models.Model):
         """The parsed data of the event."""
         details: dict[str, Any] = json.loads(self.data)
         return details
+
+    @property
+    def token_prefix(self) -> str:
+        return str(self.details.get(WITH_TOKEN, ""))
 
 
 class ChainHead(models.Model):

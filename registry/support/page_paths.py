@@ -4,6 +4,7 @@ import re
 
 PATHS = {
     "account": "/account/",
+    "audit-log": "/trail/",
     "change-set": "/change-sets/{}/",
     "changes": "/integrations/{}/changes/",
     "confirm": "/integrations/{}/confirm/",

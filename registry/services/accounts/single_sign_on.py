@@ -15,7 +15,7 @@ from registry.services import locks
 from registry.services.accounts import links, mails, people, provider_answers
 from registry.services.accounts.identities import Identity
 from registry.services.accounts.people import ADMINISTRATORS, Access
-from registry.services.audit import events
+from registry.services.audit import events, person_changes
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
@@ -170,12 +170,13 @@ def _follow_provider(person: Person, identity: Identity, notes: list[str]) -> di
         notes.append("The groups would remove the last administrator, so the role stays. Check OIDC_GROUPS.")
         roles = (new_access.roles | {ADMINISTRATORS}) - {people.AUDITORS}
         new_access = replace(new_access, roles=roles, is_external=False)
-    before = old_access.to_event_data() | {"name": person.name, "email": person.email}
+    before = person_changes.load_account(person)
     if identity.name and identity.name != person.name:
         person.first_name, _, person.last_name = identity.name.partition(" ")
     person.email = identity.email or person.email
     person.save(update_fields=("first_name", "last_name", "email"))
-    after = people.grant(person, new_access).to_event_data() | {"name": person.name, "email": person.email}
+    people.grant(person, new_access)
+    after = person_changes.load_account(person)
     return {} if before == after else {"before": before, "after": after}
 
 

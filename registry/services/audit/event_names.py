@@ -162,6 +162,7 @@ LABELS: dict[str, str] = {
     "person.password_reset": "Password reset by e-mail",
     "person.invited": "Invitation sent",
     "person.invited_again": "Sign-in reset and invitation sent again",
+    "person.device_lost": "Lost device locked out",
     "person.invitation_accepted": "Invitation accepted",
     "person.deactivated": "Account deactivated",
     "person.reactivated": "Account reactivated",

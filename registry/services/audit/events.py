@@ -10,6 +10,7 @@ from typing import Any
 from registry.design import secret_text
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import Event, Integration, Person, System
+from registry.models.audit import WITH_TOKEN
 from registry.services.audit import webhook_queue
 from registry.support import origin
 
@@ -73,6 +74,9 @@ def _build_event(
     kind: str, *, by: Person | System | None, integration: Integration | None, subject: str, data: dict[str, Any] | None
 ) -> Event:
     request_origin = origin.current.get()
+    if by and request_origin.token_prefix:
+        # In the data, the hash covers it, and every released verifier still computes the same.
+        data = {**(data or {}), WITH_TOKEN: request_origin.token_prefix}
     return Event(
         chain=integration.slug if integration else REGISTRY,
         actor=by if isinstance(by, Person) else None,

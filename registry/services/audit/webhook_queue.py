@@ -9,6 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.models import Delivery, Event, IndexedParty, Integration, Webhook
+from registry.models.audit import WITH_TOKEN
 from registry.services.audit import chat_messages, event_names
 from registry.services.background import queues
 
@@ -141,6 +142,8 @@ def _build_body(webhook: Webhook, event: Event, integration: Integration | None)
 
 
 def _build_cloud_event(event: Event) -> dict[str, Any]:
+    details = event.details
+    details.pop(WITH_TOKEN, None)
     return {
         "specversion": "1.0",
         "id": event.hash,
@@ -149,5 +152,5 @@ def _build_cloud_event(event: Event) -> dict[str, Any]:
         "subject": event.subject,
         "time": event.at.astimezone(UTC).isoformat(timespec="microseconds"),
         "datacontenttype": "application/json",
-        "data": {"by": event.actor_name, "chain": event.chain, "sequence": event.sequence, **event.details},
+        "data": {"by": event.actor_name, "chain": event.chain, "sequence": event.sequence, **details},
     }

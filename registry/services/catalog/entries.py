@@ -31,7 +31,7 @@ from registry.models import (
 )
 from registry.models.monitoring import measurements
 from registry.services import locks, obstacles, search_entries
-from registry.services.audit import events
+from registry.services.audit import events, person_changes
 from registry.services.catalog.custom_fields import clean_system_values
 from registry.services.notifications import review_notices
 from registry.services.validation import Validator
@@ -69,9 +69,9 @@ def save_team(
     slug = validator.clean_slug("slug", slug)
     validator.raise_if_invalid()
     team, before, after = _save(Team, slug, fields)
-    if leads is not None or members is not None:
-        before["people"], after["people"] = _replace_people(team, leads, members)
     search_entries.save_catalog_row(search_entries.build_team_row(team))
+    if leads is not None or members is not None:
+        before["people"], after["people"] = _replace_people(team, leads, members, by=by)
     _record_change("team", slug, before, after, by=by)
     return team
 
@@ -261,7 +261,7 @@ def _save(model: type[Row], slug: str, fields: dict[str, Any]) -> tuple[Row, dic
 
 
 def _replace_people(
-    team: Team, leads: Iterable[Person] | None, members: Iterable[Person] | None
+    team: Team, leads: Iterable[Person] | None, members: Iterable[Person] | None, *, by: Person
 ) -> tuple[list[str], list[str]]:
     old_people = {membership.person: membership.is_lead for membership in team.memberships.select_related("person")}
     new_people = dict.fromkeys(
@@ -271,10 +271,11 @@ def _replace_people(
         (person for person, lead in old_people.items() if lead) if leads is None else leads, True
     )
     locks.lock_people(person.pk for person in {*old_people, *new_people})
-    team.memberships.all().delete()
-    Membership.objects.bulk_create(
-        Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in new_people.items()
-    )
+    with person_changes.record({*old_people, *new_people}, by=by):
+        team.memberships.all().delete()
+        Membership.objects.bulk_create(
+            Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in new_people.items()
+        )
     obstacles.check_stuck_after_commit()
     review_notices.notify_new_signers(
         person

@@ -22,7 +22,7 @@ from registry.models import (
     Webhook,
 )
 from registry.services import locks
-from registry.services.audit import events
+from registry.services.audit import events, person_changes
 from registry.services.catalog import needed_signers
 from registry.services.deletion_plans import DeletionPlan, list_names
 from registry.support.errors import Conflict
@@ -43,6 +43,8 @@ def delete_team(team: Team, *, by: Person, seen_plan: str = "") -> None:
     plan = plan_team_deletion(team)
     plan.require_possible(seen_plan)
     members = locks.lock_people(team.memberships.values_list("person", flat=True)).values()
+    with person_changes.record(members, by=by):
+        team.memberships.all().delete()
     _delete("team", team, plan, {"people": sorted(member.username for member in members)}, by=by)
 
 

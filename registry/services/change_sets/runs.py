@@ -4,7 +4,6 @@ import logging
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
-from dataclasses import asdict
 from datetime import timedelta
 from typing import Any
 
@@ -45,8 +44,14 @@ _STEPS: dict[str, Callable[..., None]] = {
 @transaction.atomic
 def queue(change_set: ChangeSet, action: Action, arguments: Mapping[int, Any], *, by: Person) -> ChangeSetRun:
     """Store a step for each entry in `arguments`. Call `begin` after the transaction."""
+    request = origin.current.get()
     run = ChangeSetRun.objects.create(
-        change_set=change_set, action=action, by=by, origin=asdict(origin.current.get()), requested_at=timezone.now()
+        change_set=change_set,
+        action=action,
+        by=by,
+        origin={"ip": request.ip, "request_id": request.request_id},
+        token_prefix=request.token_prefix,
+        requested_at=timezone.now(),
     )
     ChangeSetStep.objects.bulk_create(
         ChangeSetStep(run=run, entry_id=key, signed_arguments=_build_signer(run, key).sign_object(own_arguments))
@@ -105,7 +110,8 @@ def advance(run_id: int, *, waits: bool = True) -> bool:
 def _act_for(run: ChangeSetRun) -> Iterator[None]:
     """The worker logs the person's request, and hides from an external person what a request would."""
     with ExitStack() as stack:
-        stack.callback(origin.current.reset, origin.current.set(origin.Origin(**run.origin)))
+        request = origin.Origin(**run.origin, token_prefix=run.token_prefix)
+        stack.callback(origin.current.reset, origin.current.set(request))
         if run.by.is_restricted and scoping.get_restricted_user() is None:
             stack.enter_context(scoping.Scope().activate())
             scoping.admit(run.by)
@@ -117,6 +123,8 @@ def _attempt(run: ChangeSetRun, step: ChangeSetStep) -> str:
     """Return why the step was refused, or an empty text."""
     if not run.by.is_active:
         return f"The account of {run.by.name} is deactivated."
+    if run.token_prefix and run.by.tokens.filter(prefix=run.token_prefix, revoked_at__isnull=False).exists():
+        return "The token of this request was revoked."
     try:
         arguments = _build_signer(run, step.entry_id).unsign_object(step.signed_arguments, max_age=MAX_WAIT)
         with transaction.atomic():
