@@ -1,6 +1,7 @@
 """What each kind of reorganisation touches, and how it is carried out."""
 
 from dataclasses import dataclass, replace
+from itertools import chain
 from typing import Any
 
 from django.db.models import Max, Q, QuerySet
@@ -25,7 +26,7 @@ from registry.models import (
 )
 from registry.models.authoring.index import NEWEST_STATES
 from registry.models.reorganisations import find_merger
-from registry.services.accounts import machines, people
+from registry.services.accounts import holdings, machines, people
 from registry.services.audit import events
 from registry.services.catalog import entries
 from registry.support.errors import Invalid
@@ -214,18 +215,25 @@ class Leaving:
 
     def list_effects(self) -> Effects:
         name = self.successor.name
-        followed = FollowedSource.objects.filter(followed_by=self.leaver).values("integration")
+
+        def list_held(*kinds: holdings.Kind) -> list[str]:
+            return list(chain.from_iterable(kind.list_names(self.leaver) for kind in kinds))
+
         return {
             "Account that is deactivated": [self.leaver.username],
-            f"Teams in which {name} takes their place": _list_names(self.select_teams()),
+            f"Teams in which {name} takes their place": list_held(holdings.TEAMS),
             f"Integrations that {name} will own": _list_names(self._select_owned()),
-            f"Machine accounts that {name} will answer for": _list_names(self.leaver.machines.all()),
-            f"Integrations whose URLs {name} will follow": _list_names(Integration.objects.filter(pk__in=followed)),
-            "Personal tokens that stop working": _list_tokens(person=self.leaver),
-            "Tokens that stay valid, although the leaver may know them": [
-                *_list_tokens(person__owner=self.leaver),
-                *_list_tokens(created_by=self.leaver, person=None),
-            ],
+            f"Machine accounts that {name} will answer for": list_held(holdings.MACHINES),
+            f"Integrations whose URLs {name} will follow": sorted(set(list_held(holdings.FOLLOWED_URLS))),
+            "Personal tokens that stop working": list_held(holdings.TOKENS),
+            "Tokens that stay valid, although the leaver may know them": list_held(
+                holdings.MACHINE_TOKENS, holdings.ISSUED_TOKENS
+            ),
+            "Delegations that stop working": list_held(holdings.GIVEN_DELEGATIONS, holdings.HELD_DELEGATIONS),
+            "Webhooks that stay, although the leaver may know their secrets": list_held(holdings.WEBHOOKS),
+            "Redrives that pass to the people on call": list_held(holdings.REDRIVES),
+            "Scheduled releases that won't run": list_held(holdings.SCHEDULES),
+            "Overrides and rollouts that go on": list_held(holdings.OVERRIDES, holdings.ROLLOUTS),
             f"Roles that {name} lacks and doesn't get here": _list_names(
                 self.leaver.groups.exclude(pk__in=self.successor.groups.all())
             ),
