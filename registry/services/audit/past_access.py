@@ -1,0 +1,160 @@
+"""Who could change production in a period. Starts from today's accounts, and undoes the logged changes (ADR 60)."""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any
+
+from django.contrib.auth.models import Group
+from django.db.models import Q
+from django.utils import timezone
+
+from registry.models import ChainCheckpoint, Event, Person, Token
+from registry.models.accounts.people import AUDIT, filter_by_grant, keep_effective
+from registry.services.audit import events, person_changes
+from registry.services.audit.person_changes import Account
+
+RIGHTS = {
+    "override_settings": "Override settings",
+    "approve_revision": "Approve and release",
+    "redrive_letters": "Redrive dead letters",
+    "manage_catalog": "Give anyone a role",
+}
+SUPERUSER = "Take over any account"
+WAS_ACTIVE = {"person.deactivated": True, "person.reactivated": False}
+KINDS = ("person.changed", "person.sso_connected", "group.changed", *WAS_ACTIVE)
+ADMIN_FIELDS = {"username", "name", "groups", "permissions", "user_permissions", "is_superuser", "is_active"}
+"""Up to 0.7.0, Django's admin logged that these changed, but not what they were before."""
+
+
+@dataclass(frozen=True, slots=True)
+class Period:
+    starts_at: datetime
+    ends_at: datetime
+    rights: tuple[str, ...]
+    is_external: bool
+
+
+@dataclass(slots=True)
+class Holder:
+    person: Person
+    periods: list[Period]
+    tokens: list[Token] = field(default_factory=list)
+    """Those that could write during one of the periods."""
+
+
+@dataclass(frozen=True, slots=True)
+class PastAccess:
+    holders: list[Holder]
+    gaps: list[str]
+    """What the log can't tell."""
+
+
+def load(starts_at: datetime, ends_at: datetime) -> PastAccess:
+    changes = list(Event.objects.filter(kind__in=KINDS, at__gte=starts_at))
+    people = Person.objects.filter(_filter_candidates(changes)).order_by("first_name", "last_name", "username")
+    history = _History(person_changes.load_accounts(people), _load_group_permissions())
+    for event in changes:
+        history.undo(event)
+    holders = {}
+    for person in people:
+        if periods := history.list_periods(person.pk, max(starts_at, person.date_joined), ends_at):
+            holders[person.pk] = Holder(person, periods)
+    for token in Token.objects.filter(person__in=holders, is_read_only=False):
+        holder = holders[token.person_id or 0]
+        if any(is_valid_during(token, period) for period in holder.periods):
+            holder.tokens.append(token)
+    return PastAccess(list(holders.values()), _list_gaps(changes, starts_at))
+
+
+def is_valid_during(token: Token, period: Period) -> bool:
+    return token.created_at < period.ends_at and token.is_valid_at(max(period.starts_at, token.created_at))
+
+
+def _filter_candidates(changes: list[Event]) -> Q:
+    """Select who has such a right today, or may have lost one."""
+    names = {event.subject.partition("/")[2] for event in changes}
+    condition = Q(is_superuser=True) | Q(username__in=names)
+    condition |= Q(pk__in=Person.objects.filter(groups__name__in=names).values("pk"))
+    for codename in RIGHTS:
+        condition |= filter_by_grant(codename)
+    return condition
+
+
+def _load_group_permissions() -> dict[str, list[str]]:
+    codenames = defaultdict(list)
+    for group, codename in Group.objects.values_list("name", "permissions__codename"):
+        codenames[group].append(codename)
+    return codenames
+
+
+def _list_gaps(changes: list[Event], starts_at: datetime) -> list[str]:
+    gaps = []
+    for event in changes:
+        if ADMIN_FIELDS.intersection(event.details.get("fields", ())):
+            change = f"{event.subject} was changed in /admin/ on {event.at:%Y-%m-%d}"
+            gaps.append(f"{change}. Its rights before that aren't known.")
+    if ChainCheckpoint.objects.filter(chain=events.REGISTRY).exists():
+        oldest = Event.objects.filter(chain=events.REGISTRY).order_by("sequence").first()
+        known_since = oldest.at if oldest else timezone.now()
+        if known_since > starts_at:
+            gaps.append(f"Events before {known_since:%Y-%m-%d} are archived, so earlier changes aren't shown.")
+    return gaps
+
+
+class _History:
+    """The accounts and groups at a moment that moves backwards, and the periods after it."""
+
+    def __init__(self, accounts: dict[int, Account], groups: dict[str, list[str]]) -> None:
+        self.accounts = accounts
+        self.groups = groups
+        self.keys = {account["username"]: key for key, account in accounts.items()}
+        self.unchanged_until = dict.fromkeys(accounts, timezone.now())
+        self.periods: dict[int, list[Period]] = defaultdict(list)
+
+    def undo(self, event: Event) -> None:
+        name, before = event.subject.partition("/")[2], event.details.get("before", {})
+        if event.kind == "group.changed":
+            if before:
+                self._undo_group(name, before, event.at)
+        elif key := self.keys.pop(name, None):
+            self._close_period(key, event.at)
+            account = self.accounts[key]
+            account |= before
+            account["is_active"] = WAS_ACTIVE.get(event.kind, account["is_active"])
+            self.keys[account["username"]] = key
+
+    def list_periods(self, key: int, starts_at: datetime, ends_at: datetime) -> list[Period]:
+        """Return the periods with any right between these times, the oldest first."""
+        self._close_period(key, starts_at)
+        periods = []
+        for period in reversed(self.periods[key]):
+            first, last = max(period.starts_at, starts_at), min(period.ends_at, ends_at)
+            if period.rights and first < last:
+                periods.append(Period(first, last, period.rights, period.is_external))
+        return periods
+
+    def _undo_group(self, name: str, before: dict[str, Any], at: datetime) -> None:
+        for key, account in self.accounts.items():
+            if name in account["groups"]:
+                self._close_period(key, at)
+                account["groups"] = [before["name"] if group == name else group for group in account["groups"]]
+        self.groups[before["name"]] = before["permissions"]
+
+    def _close_period(self, key: int, starts_at: datetime) -> None:
+        account, periods, ends_at = self.accounts[key], self.periods[key], self.unchanged_until[key]
+        rights = self._list_rights(account)
+        if periods and (periods[-1].rights, periods[-1].is_external) == (rights, account["is_external"]):
+            ends_at = periods.pop().ends_at
+        periods.append(Period(starts_at, ends_at, rights, account["is_external"]))
+        self.unchanged_until[key] = starts_at
+
+    def _list_rights(self, account: Account) -> tuple[str, ...]:
+        granted = frozenset(account["permissions"]).union(*(self.groups[group] for group in account["groups"]))
+        if AUDIT in granted or not account["is_active"]:
+            return ()
+        effective = keep_effective(granted, is_external=account["is_external"])
+        rights = [label for codename, label in RIGHTS.items() if codename in effective]
+        if account["is_superuser"] and not account["is_external"]:
+            rights.append(SUPERUSER)
+        return tuple(rights)
