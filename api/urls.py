@@ -18,7 +18,7 @@ from api.authoring import (
 )
 from api.catalog import topics
 from api.change_sets import change_sets
-from api.configuration import entries, files
+from api.configuration import entries, files, personal_tokens
 from api.dead_letters import letters
 from api.guide import pages
 from api.live import (
@@ -159,6 +159,7 @@ urlpatterns = [
     path("api/v1/change-sets/<int:key>/withdraw", change_sets.Withdraw.as_view(), name="api-change-set-withdraw"),
     path("api/v1/change-sets/<int:key>/promote", change_sets.Promote.as_view(), name="api-change-set-promote"),
     path("api/v1/change-sets/<int:key>/roll-back", change_sets.RollBack.as_view(), name="api-change-set-roll-back"),
+    path("api/v1/personal-tokens", personal_tokens.PersonalTokenList.as_view(), name="api-personal-tokens"),
     path("api/v1/configuration", files.Configuration.as_view(), name="api-configuration"),
     *entries.build_routes(),
     path("api/v1/topics", topics.TopicList.as_view(), name="api-topics"),

@@ -211,6 +211,7 @@
     change_service_token: Change a service token
     rotate_service_token: Rotate a service token
     delete_service_token: Revoke a service token
+    list_personal_tokens: List personal tokens
     list_machine_tokens: List machine tokens
     create_machine_token: Issue a machine token
     read_machine_token: Get a machine token

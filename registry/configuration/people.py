@@ -39,6 +39,10 @@ class PersonFacts(Entry):
     """The slugs of their teams. Members are changed at the team."""
     last_login: datetime | None
     """When they last signed in."""
+    is_superuser: bool
+    """Whether they can take over any account."""
+    permissions: list[str]
+    """The permissions that they have beside those of their roles."""
 
 
 class People(Resource[Person]):
@@ -55,13 +59,16 @@ class People(Resource[Person]):
     require_writer = staticmethod(permissions.require_people_manager)
 
     def select(self) -> QuerySet[Person]:
-        accounts = Person.objects.select_related("owner").prefetch_related("groups", "memberships__team")
+        accounts = Person.objects.select_related("owner").prefetch_related(
+            "groups", "user_permissions", "memberships__team"
+        )
         return accounts.order_by("username")
 
     def read_special(self, row: Person) -> Fields:
         return {
             "name": row.get_full_name(),
             "roles": sorted(group.name for group in row.groups.all()),
+            "permissions": sorted(permission.codename for permission in row.user_permissions.all()),
             "teams": sorted(membership.team.slug for membership in row.memberships.all()),
         }
 

@@ -166,6 +166,7 @@ EXPECTED |= {
     ("api-systems", "POST"): (401, 401, 403, 403, 403, 201),  # architects add systems
     ("api-systems-entry", "PATCH"): (401, 401, 403, 403, 403, 404),
     ("api-systems-entry", "DELETE"): (401, 401, 403, 403, 403, 404),
+    ("api-personal-tokens", "GET"): FOR_ADMINISTRATORS,
     ("api-service-tokens-rotate", "POST"): FOR_ADMINISTRATORS,
     ("api-machine-tokens-rotate", "POST"): FOR_ADMINISTRATORS,
 }
