@@ -10,7 +10,7 @@ from http import HTTPStatus
 
 from django.http import HttpResponseBase, QueryDict
 
-from console.accounts import account, people
+from console.accounts import account, recovery
 from console.authoring import followed_sources, labels, lifecycle, lists, new_integration, yaml_editor
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import custom_fields
@@ -136,7 +136,7 @@ REDRIVE = Buttons(
 
 # Released addresses. Today's pages send these actions to their own.
 NEW_TOKEN = Buttons(account.issue_personal, {"kind=service": account.issue_service})
-PERSON_ACTIVE = Buttons(people.deactivate, {"reactivate": people.reactivate})
+PERSON_ACTIVE = Buttons(recovery.deactivate, {"reactivate": recovery.reactivate})
 APPROVAL_RULES = Buttons(reviews.reviews_and_checks, {"set_rules": reviews.set_rules})
 KEYWORD = Buttons(reviews.mark_keyword, {"unmark": reviews.unmark_keyword})
 LOGO = Buttons(organisation.set_logo, {"remove": organisation.remove_logo})

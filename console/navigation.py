@@ -120,6 +120,7 @@ OTHER_PAGES = (
         is_open_to=permissions.may_manage_catalog,
     ),
     Page("Access", "people", "#access", words="roles permissions strict external auditor"),
+    Page("Access to production", "production-access", words="audit who tokens", is_open_to=permissions.may_read_people),
     Page("Single sign-on", "people", "#single-sign-on", words="sso oidc", is_open_to=permissions.may_manage_catalog),
     Page("Approval rules", "approval-rules", "#approval-rules", words="signatures required"),
     Page("Rules", "rules", words="checks house"),

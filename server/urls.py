@@ -1,14 +1,12 @@
 """The URLs of the console, the API and the operational endpoints."""
 
-from django.contrib import admin
 from django.http import HttpResponsePermanentRedirect
 from django.templatetags.static import static
 from django.urls import include, path
 from django.views.generic import RedirectView
 
 from console.accounts import sign_in
-
-admin.autodiscover()
+from registry import admin
 
 urlpatterns = [
     path("admin/login/", sign_in.admin_sign_in),

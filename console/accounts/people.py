@@ -1,30 +1,28 @@
-"""People and teams. Administrators invite users, set their roles and teams, and deactivate them."""
+"""The list of people and teams, its export, and invitations."""
 
-import functools
+from collections.abc import Iterator
 from typing import Any
 
 from allauth.socialaccount.models import SocialAccount
 from django.conf import settings
 from django.contrib import messages
-from django.db import transaction
 from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
+from django.http.response import HttpResponseBase
+from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_POST, require_safe
+from django.views.decorators.http import require_safe
 
 from console.accounts import access, people_forms, session
 from console.current_user import get_user
 from console.forms import form_pages
 from console.forms.form_pages import FormData, Link
+from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Review, Team, paginate
-from registry.services.accounts import people
-from registry.services.operations import delivery_problems
-from registry.support.shortening import shorten
+from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Team, paginate
+from registry.services.accounts import holdings, people
 
-MAX_REVIEWS = 20
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
 PAGE_SIZE = 25
 
@@ -68,69 +66,27 @@ def invite(request: PageRequest) -> HttpResponse:
     return form_pages.handle(request, form_pages.TEMPLATE, people_forms.InvitationForm, submit, lambda: context)
 
 
-def person(request: PageRequest, key: int) -> HttpResponse:
-    user = get_object_or_404(_select_manageable_people(request), pk=key)
-    is_invited = user.email and not (user.is_machine or user.is_superuser or people.is_set_up(user))
-
-    @transaction.atomic
-    def submit(cleaned: FormData) -> HttpResponse:
-        people.change_access(user, people_forms.parse_access(cleaned), by=get_user(request))
-        if is_invited:
-            people.change_profile(user, name=cleaned["name"], email=cleaned["email"], by=get_user(request))
-            if user.is_active and cleaned["email"] != user.email:
-                messages.success(request, describe_invitation(cleaned["email"]))
-        messages.success(request, f"The access of {cleaned.get('name', user.name)} is saved.")
-        return redirect("people")
-
-    form_class = people_forms.InvitedPersonForm if is_invited else people_forms.AccessForm
-    form = functools.partial(form_class, initial=people_forms.build_initial(user))
-    return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: _describe_warnings(user))
+@require_safe
+def export(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
+    """Export what the pages of all people show, with a row for each thing."""
+    permissions.require_people_reader(get_user(request))
+    return make_writer(request, format, "people")("access", _iter_export_rows())
 
 
-def _describe_warnings(user: Person) -> dict[str, Any]:
-    """Return what their page warns of: an e-mail that was refused, and what depends on them."""
-    others = Person.objects.filter(is_active=True).exclude(pk=user.pk)
-    other_leads = Membership.objects.filter(team=OuterRef("team"), is_lead=True, person__in=others)
-    led = user.memberships.filter(is_lead=True).annotate(has_other_lead=Exists(other_leads)).select_related("team")
-    return {
-        "person": user,
-        "led": led.order_by("has_other_lead", "team__name"),
-        "last_in": user.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
-        "reviews": shorten(
-            Review.objects.waiting_for(user).values("integration__name", "integration__slug"), MAX_REVIEWS, "reviews"
-        ),
-        "has_late_mail": delivery_problems.has_late_mail(user),
-        "refused_mail": delivery_problems.find_refused_mail(user),
-    }
-
-
-@require_POST
-def deactivate(request: PageRequest, key: int) -> HttpResponse:
-    user = get_object_or_404(_select_manageable_people(request), pk=key)
-    people.set_active(user, is_active=False, by=get_user(request))
-    messages.success(request, f"{user.name} is deactivated.")
-    return redirect("person", key)
-
-
-@require_POST
-def reactivate(request: PageRequest, key: int) -> HttpResponse:
-    user = get_object_or_404(_select_manageable_people(request), pk=key)
-    people.set_active(user, is_active=True, by=get_user(request))
-    messages.success(request, f"{user.name} is reactivated.")
-    return redirect("person", key)
-
-
-@require_POST
-def invite_again(request: PageRequest, key: int) -> HttpResponse:
-    user = get_object_or_404(_select_manageable_people(request), pk=key)
-    people.invite_again(user, by=get_user(request))
-    messages.success(request, describe_invitation(user.email))
-    return redirect("person", key)
+def _iter_export_rows() -> Iterator[Row]:
+    for kind in (holdings.ACCOUNT, *holdings.RIGHTS, *holdings.POSSESSIONS, *holdings.WORK):
+        for username, is_active, holding in kind.iterate_all():
+            account = {"username": username, "is_active": is_active}
+            yield account | {"kind": kind.key, "name": holding.name, "detail": holding.detail}
 
 
 def _paginate_people(search: str, cursor: str) -> Page[Any]:
     memberships = Prefetch("memberships", Membership.objects.select_related("team").order_by("team__name"))
-    users = _select_with_sign_in_methods().prefetch_related("groups", memberships)
+    users = select_with_sign_in_methods().prefetch_related("groups", memberships)
+    users = users.annotate(
+        has_permissions=Exists(holdings.PERMISSIONS.select().filter(person=OuterRef("pk"))),
+        has_tokens=Exists(holdings.TOKENS.select().filter(person=OuterRef("pk"))),
+    )
     for word in search.split():
         users = users.filter(Q(*((f"{field}__icontains", word) for field in SEARCH_FIELDS), _connector=Q.OR))
     return paginate(users, order="username", cursor=cursor, size=PAGE_SIZE)
@@ -143,13 +99,7 @@ def describe_invitation(email: str) -> str:
     return f"An invitation is on its way to {email}."
 
 
-def _select_manageable_people(request: PageRequest) -> QuerySet[Any]:
-    """Select all users with how they sign in, if the signed-in user may manage them."""
-    permissions.require_people_manager(get_user(request))
-    return _select_with_sign_in_methods()
-
-
-def _select_with_sign_in_methods() -> QuerySet[Any]:
+def select_with_sign_in_methods() -> QuerySet[Any]:
     return Person.objects.annotate(
         has_sso=Exists(SocialAccount.objects.filter(user=OuterRef("pk"))),
         has_app=Exists(AuthenticatorApp.objects.filter(person=OuterRef("pk"))),

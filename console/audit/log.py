@@ -24,6 +24,7 @@ def audit_log(request: PageRequest) -> HttpResponse:
     chains = log_filters.find_chains(filters["chain"]) if filters["chain"] else []
     context = {
         "filters": filters,
+        "may_read_people": permissions.may_read_people(get_user(request)),
         "first_day": filters["from"],
         "last_day": filters["to"],
         "kinds": event_names.LABELS,

@@ -78,6 +78,7 @@ ROUTES_BY_PAGE = {
     "administer/reorganise.md": ("/reorganise/",),
     "on-call/downtime.md": ("/systems/*/down/",),
     "administer/roles.md": ("/access/", "/teams/"),
+    "administer/audit-access.md": ("/people/production/",),
     "administer/single-sign-on.md": ("/people/single-sign-on/",),
     "administer/single-sign-on.md#when-someone-is-refused": ("/sign-in/sso/",),
     "administer/passwords.md": ("/account/",),

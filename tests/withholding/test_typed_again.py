@@ -30,11 +30,11 @@ def test_the_catalog_refuses_the_text_and_markers(catalog, ada, withhold, typed)
     assert [problem.path for problem in refusal.value.problems] == list(typed)
 
 
-def test_the_admin_refuses_it_beside_its_field(ada, withhold):
+def test_a_new_username_refuses_it_beside_its_field(ada, withhold):
     Person.objects.filter(pk=ada.pk).update(is_staff=True, is_superuser=True)
     withhold("Northwind")
-    page = browse(ada).post("/admin/registry/person/add/", {"username": "northwind", "usable_password": "false"})
-    assert page.context["adminform"].errors == {"username": ["This contains text that was withheld."]}
+    page = browse(ada).post(f"/people/{ada.pk}/correct/", {"username": "northwind"})
+    assert "text that was withheld" in page.context["form"].errors["username"][0]
 
 
 @pytest.fixture

@@ -12,6 +12,8 @@ from registry.support.errors import Invalid
 
 class Command(RegistryCommand):
     help = "Create an administrator, and print the link with which they choose a password or use single sign-on."
+    create = staticmethod(people.create_administrator)
+    outcome = "is an administrator"
 
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("username")
@@ -21,11 +23,9 @@ class Command(RegistryCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         username = options["username"]
         try:
-            url = people.create_administrator(username=username, name=options["name"], email=options["email"])
+            url = self.create(username=username, name=options["name"], email=options["email"])
         except Invalid as error:
             raise CommandError(f"{error.message}. {error.fix}".strip()) from None
         link_label = "this link" if settings.PUBLIC_URL else "this path of the registry"
-        self.stdout.write(
-            f"{username} is an administrator. Open {link_label} within {links.INVITATION.lifetime.days} days:"
-        )
+        self.stdout.write(f"{username} {self.outcome}. Open {link_label} within {links.INVITATION.lifetime.days} days:")
         self.stdout.write(url)

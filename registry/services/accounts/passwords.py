@@ -9,14 +9,15 @@ from django.core.exceptions import ValidationError
 from django.db import transaction
 from django.db.models import Q
 
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Person
 from registry.services import locks
-from registry.services.accounts import attempts, links, mails, sessions
+from registry.services.accounts import attempts, links, mails, people, sessions
 from registry.services.accounts.attempts import Limit
 from registry.services.audit import events
 from registry.support import origin
-from registry.support.errors import Invalid, NotAllowed
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_TRIES = 5
 """Wrong passwords of a user who is signed in."""
@@ -44,9 +45,9 @@ def authenticate(name: str, password: str) -> Person:
     """
     require_local_sign_in()
     account = _find_account(name)
-    username = account.username if account else name.upper()
-    pair_limit = Limit(f"sign-in:{username}:{_get_client_network()}", MAX_SIGN_INS)
-    wider_limits = (get_address_limit(), _get_name_limit(username))
+    target = _identify_password(account) if account else name.upper()
+    pair_limit = Limit(f"sign-in:{target}:{_get_client_network()}", MAX_SIGN_INS)
+    wider_limits = (get_address_limit(), Limit(f"name:{target}", MAX_SIGN_INS_PER_NAME))
     for limit in (pair_limit, *wider_limits):
         limit.count_attempt()
     # For an unknown name this only takes the time of a real check.
@@ -72,7 +73,7 @@ def get_address_limit() -> Limit:
 
 def confirm(by: Person, password: str) -> Person:
     """Check the password of a signed-in user again, and return the user as stored now."""
-    limit = Limit(f"sign:{by.pk}", MAX_TRIES)
+    limit = Limit(f"sign:{_identify_password(by)}", MAX_TRIES)
     limit.count_attempt()
     person = Person.objects.filter(pk=by.pk, is_active=True).first()
     if person is None or not person.check_password(password):
@@ -110,8 +111,6 @@ def reset(token: str, new_password: str) -> Person:
     require_local_sign_in()
     person = links.RESET.find_owner(token, lock=True)
     _replace(person, new_password)
-    _get_name_limit(person.username).reset()
-    Limit(f"sign-in:{person.username}:{_get_client_network()}", MAX_SIGN_INS).reset()
     events.record("person.password_reset", by=person, subject=f"person/{person}")
     mails.send_change_notice(person, "The password was reset")
     return person
@@ -127,11 +126,20 @@ def accept_invitation(token: str, new_password: str) -> Person:
 
 
 @transaction.atomic
+def set_temporary(person: Person, password: str, *, by: Person) -> None:
+    permissions.require_superuser(by)
+    person = people.lock_other_person(person, by=by)
+    if person.is_machine:
+        raise Conflict("A machine account has no password.", "Issue a token for it.")
+    _replace(person, password)
+    record_password_set(person, by=by)
+
+
+@transaction.atomic
 def record_password_set(person: Person, *, by: Person | None) -> None:
     """Record that an administrator or operator has set a password. Its user has to replace it."""
-    if by != person:
-        Person.objects.filter(pk=person.pk).update(must_change_password=person.has_usable_password())
-        sessions.end_all(person)
+    Person.objects.filter(pk=person.pk).update(must_change_password=person.has_usable_password())
+    sessions.end_all(person)
     events.record("person.password_set", by=by, subject=f"person/{person}")
     mails.send_change_notice(person, "An administrator has set a new password")
 
@@ -164,8 +172,9 @@ def _replace(person: Person, password: str) -> None:
     sessions.end_all(person)
 
 
-def _get_name_limit(username: str) -> Limit:
-    return Limit(f"name:{username}", MAX_SIGN_INS_PER_NAME)
+def _identify_password(person: Person) -> str:
+    """Guesses count against one password, so a new one lifts the blocks for all networks."""
+    return f"{person.pk}:{person.get_session_auth_hash()}"
 
 
 def _get_client_network() -> str:

@@ -16,7 +16,7 @@ from registry.design.record.findings import Problem
 from registry.models import Membership, Person, Team
 from registry.services import locks, obstacles
 from registry.services.accounts import links, mails, second_factors, sessions
-from registry.services.audit import events
+from registry.services.audit import events, person_changes
 from registry.services.notifications import notices, review_notices
 from registry.services.validation import Validator, clean_line
 from registry.services.withholding import guards
@@ -50,7 +50,7 @@ def get_access(person: Person) -> Access:
 def invite(*, username: str, name: str, email: str, access: Access, by: Person) -> Person:
     """Create an account without a password, and send its user a link to set it up."""
     permissions.require_people_manager(by)
-    _require_reachable(email)
+    require_reachable(email)
     guards.refuse_typed({"username": username, "name": name, "email": email})
     person = create(username=username, name=name, email=email)
     data = {"email": person.email, "after": grant(person, access).to_event_data()}
@@ -74,14 +74,22 @@ def create_administrator(*, username: str, name: str, email: str) -> str:
 
 
 @transaction.atomic
+def create_without_mail(*, username: str, name: str, email: str) -> str:
+    """Create an account without roles for an operator, and return the link to set it up."""
+    guards.refuse_typed({"username": username, "name": name, "email": email})
+    person = create(username=username, name=name, email=email)
+    data = {"email": email, "after": person_changes.load_account(person)}
+    events.record("person.invited", by=None, subject=f"person/{person}", data=data)
+    return links.INVITATION.build_url(person)
+
+
+@transaction.atomic
 def change_access(person: Person, access: Access, *, by: Person) -> None:
-    person = _lock_person(person, by=by)
+    person = lock_person(person, by=by)
     _require_other_administrator(person, access, by=by)
-    before, after = get_access(person), grant(person, access)
-    codenames = permissions.get_permissions(person)
-    if person == by and ("manage_catalog" not in codenames or "audit" in codenames):
-        raise NotAllowed("You can't remove your own right to manage people.", "Ask another administrator.")
-    record_change(person, before, after, by=by)
+    with person_changes.record([person], by=by):
+        grant(person, access)
+    refuse_own_lockout(person, by=by)
 
 
 def is_set_up(person: Person) -> bool:
@@ -93,11 +101,11 @@ def change_profile(person: Person, *, name: str, email: str, by: Person) -> None
     """Correct a name or an e-mail address. Once an account is set up only a superuser may, because the name is on its
     signatures, and the address receives its invitations.
     """
-    person = _lock_person(person, by=by)
+    person = lock_person(person, by=by)
     before = {"name": person.get_full_name(), "email": person.email}
     if before == {"name": name, "email": email}:
         return
-    if (is_set_up(person) or person.is_superuser) and not by.is_superuser:
+    if (is_set_up(person) or person.is_superuser) and not permissions.is_superuser(by):
         field = "name" if name != before["name"] else "email"
         fix = "Leave the field out, or ask a superuser."
         raise Invalid([Problem(field, "can only be changed by a superuser once the account is set up", fix)])
@@ -108,62 +116,58 @@ def change_profile(person: Person, *, name: str, email: str, by: Person) -> None
     except ValidationError:
         validator.add_error("email", "is not an e-mail address", "Write one such as ann@example.com.")
     validator.raise_if_invalid()
+    if before == {"name": name, "email": email}:
+        return
     guards.refuse_typed({"name": name, "email": email}, before)
     person.first_name, _, person.last_name = name.partition(" ")
-    person.save(update_fields=("first_name", "last_name", "email"))
-    difference = {"before": before, "after": {"name": name, "email": email}}
-    events.record("person.changed", by=by, subject=f"person/{person}", data=difference)
-    if email != before["email"] and person.is_active and not is_set_up(person):
-        _require_reachable(email)
+    with person_changes.record([person], by=by):
+        person.save(update_fields=("first_name", "last_name", "email"))
+    if is_set_up(person):
+        mails.send_profile_notice(person, before["name"], before["email"], by=by)
+    elif email != before["email"] and person.is_active:
+        require_reachable(email)
         mails.send_invitation(person, by=by)
 
 
 @transaction.atomic
 def set_active(person: Person, *, is_active: bool, by: Person) -> None:
     """Deactivate a user, which stops their sessions and personal tokens, or reactivate them."""
-    person = _lock_other_person(person, by=by)
+    person = lock_other_person(person, by=by)
     if person.is_active == is_active:
         return
     if not is_active:
         _require_other_administrator(person, Access(), by=by)
     person.is_active = is_active
-    person.save(update_fields=("is_active",))
-    sessions.end_all(person)
-    events.record("person.reactivated" if is_active else "person.deactivated", by=by, subject=f"person/{person}")
+    with person_changes.record([person], "person.reactivated" if is_active else "person.deactivated", by=by):
+        person.save(update_fields=("is_active",))
+        sessions.end_all(person)
 
 
-@transaction.atomic
-def invite_again(person: Person, *, by: Person) -> None:
-    """Remove all the user's ways to sign in, and send a new invitation. The administrator never sees its link."""
-    person = _lock_other_person(person, by=by)
-    _require_reachable(person.email)
-    if not person.is_active:
-        raise Conflict("This account is deactivated.", "Reactivate it first.")
-    remove_credentials(person)
-    events.record("person.invited_again", by=by, subject=f"person/{person}", data={"email": person.email})
-    mails.send_invitation(person, by=by)
-
-
-# --- steps of the services above and of single sign-on, which check the permission and record the event -----------
+# --- steps of the services of accounts, which check the permission and record the event ---------------------------
 
 
 def create(*, username: str, name: str, email: str) -> Person:
     first, _, last = clean_line("name", name, max_length=150, required=False).partition(" ")
-    person = Person(username=Person.normalize_username(username), first_name=first, last_name=last, email=email)
+    person = Person(first_name=first, last_name=last, email=email)
     person.set_unusable_password()
+    save_with_username(person, username)
+    return person
+
+
+def save_with_username(person: Person, username: str) -> None:
+    person.username = Person.normalize_username(username)
     try:
         person.clean_fields()
     except ValidationError as error:
         field_errors = error.message_dict.items()
         raise Invalid(Problem(field, messages[0].removesuffix(".")) for field, messages in field_errors) from None
     username_error = Invalid([Problem("username", "this username is taken", "Choose another one.")])
-    if Person.objects.filter(username__iexact=person.username).exists():
+    if Person.objects.filter(username__iexact=person.username).exclude(pk=person.pk).exists():
         raise username_error
     try:
         person.save()
     except IntegrityError:
         raise username_error from None
-    return person
 
 
 def grant(person: Person, access: Access) -> Access:
@@ -175,7 +179,7 @@ def grant(person: Person, access: Access) -> Access:
         notices.delete_internal(person)
     person.is_external = access.is_external
     if ADMINISTRATORS in before.roles ^ access.roles:
-        # The menu shows the settings to staff. A superuser could give themselves the role back.
+        # Staff can open /admin/. A superuser could give themselves the role back.
         person.is_staff = ADMINISTRATORS in access.roles
         person.is_superuser &= person.is_staff
     person.save(update_fields=("is_external", "is_staff", "is_superuser"))
@@ -192,10 +196,9 @@ def grant(person: Person, access: Access) -> Access:
     return after
 
 
-def record_change(person: Person, before: Access, after: Access, *, by: Person | None) -> None:
-    if before != after:
-        data = {"before": before.to_event_data(), "after": after.to_event_data()}
-        events.record("person.changed", by=by, subject=f"person/{person}", data=data)
+def refuse_own_lockout(person: Person, *, by: Person) -> None:
+    if person == by and not permissions.may_manage_people(person):
+        raise NotAllowed("You can't remove your own right to manage people.", "Ask another administrator.")
 
 
 def removes_last_administrator(person: Person, access: Access) -> bool:
@@ -232,21 +235,21 @@ def _require_other_administrator(person: Person, access: Access, *, by: Person) 
         raise Conflict(f"{person.name} is the last administrator.", "Make someone else an administrator first.")
 
 
-def _lock_person(person: Person, *, by: Person) -> Person:
+def lock_person(person: Person, *, by: Person) -> Person:
     # With both locked, two administrators can't remove each other at the same time.
     locked_people = locks.lock_people([person.pk, by.pk])
     permissions.require_people_manager(locked_people[by.pk])
     return locked_people[person.pk]
 
 
-def _lock_other_person(person: Person, *, by: Person) -> Person:
+def lock_other_person(person: Person, *, by: Person) -> Person:
     if person == by:
         raise NotAllowed("You can't do this to your own account.", "Ask another administrator.")
-    return _lock_person(person, by=by)
+    return lock_person(person, by=by)
 
 
-def _require_reachable(email: str) -> None:
+def require_reachable(email: str) -> None:
     if not settings.PUBLIC_URL:
         raise Conflict("Invitations need the URL of the registry.", "Ask the operator to set PUBLIC_URL.")
     if not email:
-        raise Conflict("This account has no e-mail address.", "A superuser can add one at /admin/.")
+        raise Conflict("This account has no e-mail address.", "A superuser can add one on the person's page.")

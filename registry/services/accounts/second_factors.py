@@ -9,6 +9,7 @@ from cryptography.fernet import InvalidToken
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from django.db import transaction
+from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.design.record.documents import to_canonical_bytes
@@ -107,6 +108,8 @@ def _require_attempts_left(person: Person) -> None:
     since = timezone.now() - timedelta(seconds=attempts.WINDOW_SECONDS)
     failures = Event.objects.filter(subject=f"person/{person}", kind="person.sign_in_failed", at__gt=since)
     code_failures = failures.filter(data=to_canonical_bytes({"reason": "code"}).decode())
+    resets = Event.objects.filter(subject=f"person/{person}", kind__in=("person.invited_again", "person.device_lost"))
+    code_failures = code_failures.exclude(Exists(resets.filter(pk__gt=OuterRef("pk"))))
     times = list(code_failures.values_list("at", flat=True))
     if len(times) >= MAX_WRONG_CODES:
         raise attempts.TooManyAttempts("Too many wrong codes.", (min(times) - since).total_seconds())

@@ -81,7 +81,7 @@ def test_requests_for_a_reset_do_not_reveal_accounts_and_are_limited(client, ann
 @pytest.mark.slow
 def test_password_set_by_administrator_must_be_changed_before_use(client, root, ann, review):
     temporary = "told-on-the-phone"
-    root.post(f"/admin/registry/person/{ann.pk}/password/", {"password1": temporary, "password2": temporary})
+    root.post(f"/people/{ann.pk}/password/", dict.fromkeys(NEW_PASSWORD_FORM, temporary))
     with pytest.raises(NotAllowed, match="Someone else has set your password"):
         reviews.sign(review, role="author", by=ann, password=temporary, seen_hash=review.content_hash)
     assert sign_in(client, "ann", temporary)["Location"] == "/sign-in/new-password/"
@@ -93,12 +93,6 @@ def test_password_set_by_administrator_must_be_changed_before_use(client, root, 
     assert is_signed_in(client)
     signed = reviews.sign(review, role="author", by=ann, password=NEW_PASSWORD, seen_hash=review.content_hash)
     assert signed.statement["saw"]["authentication"] == {"method": "password"}
-
-
-def test_the_first_password_of_an_account_from_the_admin_is_temporary(client, root):
-    root.post("/admin/registry/person/add/", {"username": "new", "password1": NEW_PASSWORD, "password2": NEW_PASSWORD})
-    assert sign_in(client, "new", NEW_PASSWORD)["Location"] == "/sign-in/new-password/"
-    assert root.get("/admin/socialaccount/socialaccount/add/").status_code == 404
 
 
 def test_a_password_from_the_command_line_is_temporary(client, ann, monkeypatch):

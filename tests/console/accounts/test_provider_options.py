@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from console.accounts import openid_connect
 from registry.models import Event, Person, ProviderAnswer, SignOff
-from registry.services.accounts import access, links, people, tokens
+from registry.services.accounts import access, links, people, recovery, tokens
 from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
 from registry.support.errors import Conflict
@@ -244,7 +244,7 @@ def test_personal_tokens_pause_until_the_next_single_sign_on(provider, ada, clie
     sign_in_with_sso()
     assert request_after(0).status_code == 200
 
-    people.invite_again(get_sam(), by=ada)
+    recovery.invite_again(get_sam(), revokes_tokens=False, by=ada)
     assert request_after(400).status_code == 401
     assert browse(ada).post(PAGE, {"days": "-1"}).status_code == 400
     assert browse(ada).post(PAGE, {"days": "0"}).status_code == 302

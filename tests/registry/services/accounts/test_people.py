@@ -5,7 +5,7 @@ from allauth.socialaccount.models import SocialAccount
 from django.db import connection
 
 from registry.models import Person
-from registry.services.accounts import access, machines, people, preferences, second_factors
+from registry.services.accounts import access, machines, people, preferences, recovery, second_factors
 from registry.services.accounts.people import Access
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
@@ -90,7 +90,7 @@ def test_an_invited_person_keeps_an_address_for_the_invitation(ada, email, error
 def test_the_password_stays_if_a_new_invitation_could_not_be_used(ada, ann, state, message):
     Person.objects.filter(pk=ann.pk).update(**state)
     with pytest.raises(Conflict, match=message):
-        people.invite_again(ann, by=ada)
+        recovery.invite_again(ann, revokes_tokens=False, by=ada)
     assert Person.objects.get(pk=ann.pk).check_password("ann")
 
 
@@ -128,5 +128,5 @@ def test_an_administrator_cannot_redirect_the_invitation_of_a_superuser(ada):
 def test_a_new_invitation_ends_the_single_sign_on_of_that_person_only(ada, ann):
     for person in (ada, ann):
         SocialAccount.objects.create(user=person, provider="company", uid=person.username)
-    people.invite_again(ann, by=ada)
+    recovery.invite_again(ann, revokes_tokens=False, by=ada)
     assert [account.uid for account in SocialAccount.objects.all()] == ["ada"]
