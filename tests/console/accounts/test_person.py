@@ -1,0 +1,157 @@
+"""A person's page shows all that they hold, and administrators end it there."""
+
+import json
+from datetime import timedelta
+
+import pytest
+from django.contrib.auth.models import Permission
+from django.utils import timezone
+from model_bakery import baker
+
+from registry import tasks
+from registry.dead_letters.redrives import reports
+from registry.models import Event, Notice, OutboxMessage, Person, RedriveJob, Webhook
+from registry.services.accounts import delegations, holdings, machines, people, tokens
+from registry.services.accounts.people import Access
+from server.launching.ports import find_free_port
+from tests import landscape, letters
+from tests.api.conftest import make_token_client
+from tests.change_sets.steps import deliver_mails
+from tests.console.browsing import browse, text
+from tests.console.document.blocks import parse
+from tests.queries import QueryLimit
+
+pytestmark = pytest.mark.slow
+
+
+def delegate(holder, deputy):
+    now = timezone.now()
+    delegations.delegate(to=deputy, starts_at=now, ends_at=now + timedelta(days=3), reason="Holiday", by=holder)
+
+
+def pause_redrive(integration, catalog, by):
+    broker = letters.create_broker(catalog.environments["production"])
+    return letters.create_paused_redrive(letters.create_source(integration, broker), by=by)
+
+
+@pytest.fixture
+def secrets(review, catalog, ann, ada, cora):
+    """Ann holds one thing of almost every kind."""
+    people.change_access(ann, Access(frozenset({"administrators", "on-call"}), leads=frozenset({"payments"})), by=ada)
+    Person.objects.filter(pk=ann.pk).update(is_superuser=True)
+    ann.user_permissions.add(Permission.objects.get(codename="approve_revision"))
+    machine = machines.create(username="pipeline", name="Pipeline", owner=ann, access=Access(), by=ada)
+    delegate(ann, cora)
+    delegate(cora, ann)
+    baker.make(Webhook, name="Chat", url="https://chat.example.com/hidden-path", created_by=ann)
+    pause_redrive(review.integration, catalog, ann)
+    service = {"system": catalog.systems["order-service"], "environment": catalog.environments["production"]}
+    return [
+        tokens.issue_personal(name="=Laptop", person=ann, by=ann)[1],
+        tokens.issue_personal(name="Main branch", person=machine, by=ada)[1],
+        tokens.issue_service(name="Orders", **service, by=ann)[1],
+        "hidden-path",
+    ]
+
+
+def list_shown_kinds(page):
+    return {group["data-kind"] for group in parse(page.content).select("[data-kind]")}
+
+
+def test_an_auditor_reads_and_exports_everything_without_secrets(secrets, ann):
+    client = browse(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
+    page = client.get(f"/people/{ann.pk}/")
+    expected = {kind.key for kind in (*holdings.RIGHTS, *holdings.POSSESSIONS)} | {"reviews", "redrives"}
+    assert list_shown_kinds(page) == expected
+    assert not parse(page.content).select("main form")
+    export = client.get("/people/export.json").getvalue().decode()
+    assert {row["kind"] for row in json.loads(export) if row["username"] == "ann"} == expected | {"account"}
+    assert "'=Laptop" in client.get("/people/export.csv").getvalue().decode()
+    listed = [client.get(f"/api/v1/{kind}-tokens").json()["items"] for kind in ("personal", "machine", "service")]
+    assert [[token["name"] for token in kind] for kind in listed] == [["=Laptop"], ["Main branch"], ["Orders"]]
+    account = client.get("/api/v1/people/ann").json()
+    assert (account["is_superuser"], account["permissions"]) == (True, ["approve_revision"])
+    assert [secret for secret in secrets if secret[-11:] in f"{page.text}{export}{listed}"] == []
+
+
+def test_an_administrator_ends_everything_that_a_leaver_has(secrets, ann, ada):
+    client, url = browse(ada), f"/people/{ann.pk}/"
+    assert not parse(client.get(url).content).select("[data-kind=reviews] form, [data-kind=redrives] form")
+    assert client.post(f"{url}end/", {"kind": "redrives", "key": RedriveJob.objects.get().pk}).status_code == 403
+    page = client.post(f"{url}deactivate/", follow=True)
+    for form in reversed(parse(page.content).select(".holdings form")):
+        count = Event.objects.count()
+        client.post(form["action"], {field["name"]: field["value"] for field in form.select("input")})
+        assert Event.objects.count() > count, form
+    page = client.post(f"{url}end/", {"kind": "tokens", "key": "9" * 30}, follow=True)
+    assert "no longer has that" in page.text
+    assert list_shown_kinds(page) == {"drafts"}
+
+
+def test_the_hand_over_names_what_the_page_shows(secrets, ada):
+    preview = text(browse(ada).get("/reorganise/?kind=leave&subject=ann&target=cora"))
+    names = ("Laptop", "Main branch", "Orders (reg_", "Pipeline", "Chat", "for Ann Archer", "orders.events.dead")
+    assert [name for name in names if name not in preview] == []
+
+
+def test_a_lost_device_names_the_tokens_that_still_work(secrets, ann, ada):
+    page = browse(ada).post(f"/people/{ann.pk}/lost-device/", follow=True)
+    names = [entry.text.partition(" (")[0] for entry in parse(page.content).select(".notice li")]
+    assert names == ["Orders", "Main branch"]
+    assert [make_token_client(secret).get("/api/v1/about").status_code for secret in secrets[:3]] == [401, 200, 200]
+
+
+def test_the_queries_do_not_grow_with_what_people_hold(ann, ada):
+    client, limit = browse(ada), QueryLimit(90)
+    for count in (1, 5):
+        for _ in range(count):
+            tokens.issue_personal(name="Laptop", person=ann, by=ann)
+        with limit:
+            for page in (f"{ann.pk}/", "export.csv", "production/"):
+                assert client.get(f"/people/{page}").getvalue()
+
+
+def test_a_delegation_says_that_its_delegate_has_left_the_team(catalog, ada, cora, mia):
+    delegate(cora, mia)
+    people.change_access(mia, Access(), by=ada)
+    assert f"Mia Marsh can't sign for {cora.name}" in text(browse(cora).get("/account/"))
+    for _ in range(2):
+        tasks.recheck.run()
+    assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
+
+
+@pytest.mark.parametrize("pauses_later", [False, True])
+def test_a_leavers_paused_redrive_passes_to_those_on_call(approved, catalog, ada, zoe, oncall, pauses_later):
+    leaver = landscape.create_person("lea", "Lea Leaver", group="on-call")
+    job = pause_redrive(approved, catalog, leaver)
+    RedriveJob.objects.update(approved_by=zoe, approved_at=timezone.now(), is_question_new=pauses_later)
+    people.set_active(leaver, is_active=False, by=ada)
+    for _ in range(2):
+        reports.send_due()
+        tasks.recheck.run()
+    told = Notice.objects.filter(kind__startswith="redrive.").values_list("person__username", flat=True)
+    assert sorted(told) == ["otto", "zoe"]
+    [task] = browse(oncall).get("/").context["tasks"]
+    assert (task.action, task.url) == ("Decide", f"/dead-letters/redrives/{job.pk}/")
+    assert "Lea Leaver may no longer redrive" in text(browse(oncall).get(task.url))
+
+
+def test_a_review_whose_only_lead_becomes_an_auditor_is_a_task_for_administrators(review, ada, paul):
+    client = browse(ada)
+    client.post(f"/people/{paul.pk}/", {"roles": "auditors", "leads": "payments"})
+    tasks.recheck.run()
+    [task] = client.get("/").context["tasks"]
+    assert "Too few people can sign as provider team lead" in text(client.get(task.url))
+    assert [paul.email] not in [message.to for message in deliver_mails()]
+
+
+def test_a_retried_mail_loses_only_what_its_reader_may_no_longer_get(review, ada, cora, paul, settings):
+    delegate(cora, paul)
+    backend, settings.EMAIL_BACKEND = settings.EMAIL_BACKEND, "django.core.mail.backends.smtp.EmailBackend"
+    settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", find_free_port()
+    OutboxMessage.objects.exclude(payload__to=cora.email).delete()
+    assert deliver_mails() == []
+    settings.EMAIL_BACKEND = backend
+    people.change_access(cora, Access(), by=ada)
+    [message] = deliver_mails()
+    assert ("signs for you" in message.subject, "Orders to payments" in message.body) == (True, False)
