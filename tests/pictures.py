@@ -49,6 +49,8 @@ HEALTHY = (
     Picture("teams", "ivy", "/teams/", height=600),
     Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
+    Picture("person", "ivy", "/people/", link="Ann Archer", height=900),
+    Picture("production-access", "audrey", "/people/production/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),
     Picture("observations", "ann", "/problems/?source=differences", height=640),
