@@ -49,7 +49,7 @@ HEALTHY = (
     Picture("teams", "ivy", "/teams/", height=600),
     Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
-    Picture("person", "ivy", "/people/", link="Ann Archer", height=900),
+    Picture("person", "ivy", "/people/", link="Ivy Brandt", height=900),
     Picture("production-access", "audrey", "/people/production/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),

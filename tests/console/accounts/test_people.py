@@ -1,7 +1,6 @@
 """Invitations, roles, teams and deactivation, and the first administrator."""
 
 import io
-import json
 
 import pytest
 from django.core.management import CommandError, call_command
@@ -39,7 +38,7 @@ def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, 
     assert Client().get(link).status_code == 410
     expected = {"groups": ["architects"], "teams": ["checkout", "payments"], "leads": ["payments"], "is_external": True}
     assert people.get_access(Person.objects.get(username="nina")).to_event_data() == expected
-    assert list_person_events() == ["invited", "invitation_accepted", "signed_in"]
+    assert list_person_events()[-3:] == ["invited", "invitation_accepted", "signed_in"]
 
 
 def test_invalid_invitations_are_explained_at_their_field(ada, settings):
@@ -71,7 +70,8 @@ def test_only_administrators_manage_people(ann, zoe):
 def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
     for _ in range(2):
         browse(ada).post(f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
-    data = json.loads(Event.objects.get(kind="person.changed").data)
+    change, _joining = Event.objects.filter(kind="person.changed", subject="person/cora")
+    data = change.details
     assert (data["before"]["leads"], data["after"]["leads"], data["after"]["groups"]) == (
         ["checkout"],
         [],

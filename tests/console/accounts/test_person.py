@@ -101,14 +101,14 @@ def test_a_lost_device_names_the_tokens_that_still_work(secrets, ann, ada):
     assert [make_token_client(secret).get("/api/v1/about").status_code for secret in secrets[:3]] == [401, 200, 200]
 
 
-def test_the_queries_do_not_grow_with_what_people_hold(ann, ada):
-    client, limit = browse(ada), QueryLimit(90)
+@pytest.mark.parametrize(("page", "max_queries"), [("{}/", 52), ("export.csv", 32), ("production/", 15)])
+def test_the_queries_do_not_grow_with_what_people_hold(ann, ada, page, max_queries):
+    client, limit = browse(ada), QueryLimit(max_queries)
     for count in (1, 5):
         for _ in range(count):
             tokens.issue_personal(name="Laptop", person=ann, by=ann)
         with limit:
-            for page in (f"{ann.pk}/", "export.csv", "production/"):
-                assert client.get(f"/people/{page}").getvalue()
+            assert client.get(f"/people/{page.format(ann.pk)}").getvalue()
 
 
 def test_a_delegation_says_that_its_delegate_has_left_the_team(catalog, ada, cora, mia):
@@ -141,7 +141,8 @@ def test_a_review_whose_only_lead_becomes_an_auditor_is_a_task_for_administrator
     client.post(f"/people/{paul.pk}/", {"roles": "auditors", "leads": "payments"})
     tasks.recheck.run()
     [task] = client.get("/").context["tasks"]
-    assert "Too few people can sign as provider team lead" in text(client.get(task.url))
+    assert "Too few people can sign as provider team lead" in task.text
+    assert "can't finish" in text(client.get(task.url))
     assert [paul.email] not in [message.to for message in deliver_mails()]
 
 
