@@ -2,7 +2,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0128_whole_calls"),)
+    dependencies = (("registry", "0129_announced_event_writers"),)
 
     operations = (
         migrations.AddField("delegation", "is_lapse_announced", models.BooleanField(db_default=False, default=False)),
