@@ -8,7 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Container
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 import httpx
 
@@ -23,15 +23,12 @@ from .errors import NoSettings
 from .follower import Follower
 from .line import Line, UnservedContract
 from .listeners import Listener, Listeners
+from .modes import Mode
 from .policy import Policy
 from .remote import Remote
 from .settings import NO_TIMEOUTS, NO_TRACING, Contract, ErrorRow, Settings, Topic, Tracing
 from .stats import Stats
 from .transport import AsyncPolicyTransport, PolicyTransport
-
-if TYPE_CHECKING:
-    # Never imported when a program runs. Type checkers need it, because `Integration.registry` is public.
-    from .registry import Registry
 
 MOST_RESOLVED, MAX_RESOLVED_PER_REQUEST, DIGITS = 10_000, 1_000, 15
 MAX_REPORTED_CONTRACTS, MAX_CONTRACT_NAME_LENGTH = 50, 100
@@ -39,6 +36,19 @@ _REFRESH_TOKEN = ErrorRow("401", None, "refresh_credentials_and_retry_once")
 """Without any error table, a client with `credentials` would keep an expired token for ever."""
 
 log = logging.getLogger("integration_registry")
+
+
+class Connection(Protocol):
+    """What an integration needs of the registry that follows its settings."""
+
+    caught_up_process_id: int
+
+    @property
+    def mode(self) -> Mode: ...
+    def start(self) -> None: ...
+    def catch_up(self) -> None: ...
+    def report_soon(self) -> None: ...
+    def wait_for(self, follower: Follower, event: threading.Event, wait_s: float) -> bool: ...
 
 
 class Outlet:
@@ -185,7 +195,7 @@ class Integration:
     """One integration with its current settings."""
 
     def __init__(
-        self, registry: "Registry", follower: Follower, listeners: Listeners, clock: Callable[[], float]
+        self, registry: Connection, follower: Follower, listeners: Listeners, clock: Callable[[], float]
     ) -> None:
         self.registry, self.name, self.listeners = registry, follower.integration, listeners
         self._follower, self._clock = follower, clock

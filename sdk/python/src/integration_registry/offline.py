@@ -6,9 +6,8 @@ from typing import Any
 
 from . import forks
 from .acceptance import Held
-from .integration import Integration
 from .listeners import Listeners
-from .registry import Registry
+from .registry import Integration, Registry
 from .settings import parse_defaults
 from .unusable_options import NoNetwork
 

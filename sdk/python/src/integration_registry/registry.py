@@ -21,7 +21,8 @@ from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
 from .errors import NoSettings
 from .follower import Follower, Keys, Replaced
-from .integration import MAX_CONTRACT_NAME_LENGTH, MAX_REPORTED_CONTRACTS, Integration, Outlet
+from .integration import MAX_CONTRACT_NAME_LENGTH, MAX_REPORTED_CONTRACTS, Outlet
+from .integration import Integration as BaseIntegration
 from .listeners import Listeners
 from .modes import choose_mode
 from .remote import Away, CaughtUp, Remote, Unauthorized, connecting
@@ -46,6 +47,12 @@ MAX_NAME_LENGTH = 200
 STREAM_WELL_S = 20.0
 TOKEN_LOOK_S = 10.0
 """How often, in seconds, to check the token's file for a new token after the old one was refused."""
+
+
+class Integration(BaseIntegration):
+    """One integration with its current settings. Programs reach their whole `Registry` through it."""
+
+    registry: "Registry"
 
 
 class Registry(forks.ForkAware):
