@@ -81,7 +81,7 @@ class Caller(Shape):
     teams: list[str]
     """The slugs of your teams."""
     is_superuser: bool
-    """Whether you have the rights of every role."""
+    """Whether you may correct other people's accounts. That gives no role."""
     is_external: bool
     """Whether you only see the integrations of your own teams."""
     token: CallerToken | None
