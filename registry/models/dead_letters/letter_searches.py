@@ -18,6 +18,12 @@ class LetterSearch(models.Model):
         STOPPED = "stopped", "Stopped"
         FULL = "full", "Stopped at the limit of matches"
 
+    class Kind(models.TextChoices):
+        TEXT = "text", "One text, as the API takes it"
+        TERMS = "terms", "Terms, in messages that aren't closed"
+        ALL_TERMS = "all_terms", "Terms, in all messages"
+
+    kind = models.CharField(max_length=10, choices=Kind, default=Kind.TEXT, db_default=Kind.TEXT)
     source = models.ForeignKey(DeadLetterSource, on_delete=models.CASCADE, related_name="searches", db_index=False)
     digest = models.CharField(max_length=64)
     sealed_text = models.BinaryField()

@@ -14,6 +14,8 @@ from ..accounts.people import Person
 from ..authoring.integrations import NOBODY
 from .sources import DeadLetterSource
 
+GENERATED_ID = "reg:"
+"""Begins the ID that the registry gives to a message without one."""
 _PLACEHOLDER = re.compile("<(?:url|email|uuid|time|ip|hex|text|id|key|value|ref|n)>")
 _WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
 """A word that isn't quoted."""
@@ -237,6 +239,8 @@ class DeadLetter(models.Model):
     """The redriven message that failed again as this one."""
     redrive_count = models.PositiveSmallIntegerField(default=0)
     """How often the message and its predecessors were redriven before."""
+    twin_id = models.BigIntegerField(null=True)
+    """The message of which this one may be a duplicate, until a person says that it isn't. The twin may be deleted."""
     assignee = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
 
     objects = DeadLetterQuerySet.as_manager()
@@ -277,6 +281,7 @@ class DeadLetter(models.Model):
             models.Index(
                 fields=("moved_at",), condition=Q(state__in=["published", "uncertain"]), name="letter_awaited"
             ),
+            models.Index(fields=("source", "state"), condition=Q(twin_id__isnull=False), name="letter_duplicate"),
             models.Index(fields=("mark",), condition=~Q(mark=""), name="letter_by_mark"),
             models.Index(fields=("wire_id",), name="letter_by_wire_id"),
             models.Index(fields=("root",), condition=Q(root__isnull=False), name="letter_by_root"),
@@ -298,6 +303,11 @@ class DeadLetter(models.Model):
         )
 
     @property
+    def own_id(self) -> str:
+        """The ID that the producer gave it, or ""."""
+        return "" if self.wire_id.startswith(GENERATED_ID) else self.wire_id
+
+    @property
     def is_undecided(self) -> bool:
         if self.state == self.State.PARKED:
             return self.moved_by_id is None
@@ -309,11 +319,19 @@ UNDECIDED = (Q(state=DeadLetter.State.OPEN), Q(state=DeadLetter.State.UNCERTAIN)
 """The messages that still need a person's decision, by state."""
 IS_UNDECIDED = Q(state__in=("open", "uncertain", "parked")) & (~Q(state="parked") | Q(moved_by__isnull=True))
 """The same as one condition, whose list of states an index can answer."""
+IS_POSSIBLE_DUPLICATE = Q(state=DeadLetter.State.PARKED, twin_id__isnull=False)
+IS_OPEN = IS_UNDECIDED & Q(twin_id__isnull=True)
+"""What the console calls open. Possible duplicates have their own count."""
 
 
 def select_undecided(outer_field: str) -> models.QuerySet[Any]:
-    """Select messages that need a decision, for a source or group in an outer query."""
-    return DeadLetter.objects.filter(IS_UNDECIDED, **{outer_field: OuterRef("pk")}).order_by().values("pk")
+    """Select open messages, without possible duplicates, for a source or group in an outer query."""
+    return DeadLetter.objects.filter(IS_OPEN, **{outer_field: OuterRef("pk")}).order_by().values("pk")
+
+
+def select_duplicates() -> models.QuerySet[Any]:
+    """Select the possible duplicates of a source in an outer query."""
+    return DeadLetter.objects.filter(IS_POSSIBLE_DUPLICATE, source=OuterRef("pk")).order_by().values("pk")
 
 
 def select_open_since() -> Least:

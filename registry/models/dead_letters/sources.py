@@ -147,6 +147,8 @@ class DeadLetterSource(models.Model):
     """Each error stays until the same work succeeds."""
     skipped_at = models.DateTimeField(null=True)
     """When the broker last dropped messages, or may have, before they were collected."""
+    unrecognized_at = models.DateTimeField(null=True)
+    """When a message was last collected that may be a redriven one, changed beyond recognition."""
     readers = models.JSONField(default=dict, db_default={})
     """Only release 0.3.0 uses this and `readers_at`, and it may run during an upgrade."""
     readers_at = models.DateTimeField(null=True)
