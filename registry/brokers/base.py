@@ -321,6 +321,10 @@ class Broker(Protocol):
         """List the queues whose failed messages the broker moves to this place, if their messages don't name them."""
         return []
 
+    def preview(self, message: OutgoingMessage) -> OutgoingMessage:
+        """Return the body and the headers that `send` writes, where the destination's settings change them."""
+        return message
+
     def trace_route(self, message: OutgoingMessage) -> RouteTrace:
         """Tell which way the message would take, without sending it. Raises SendingForbidden if that is known."""
         return RouteTrace()

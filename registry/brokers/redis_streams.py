@@ -1,8 +1,8 @@
 """Redis Streams: copies entries by their ID, and leaves them in the stream."""
 
-import json
 import time
 from collections.abc import Generator, Sequence, Set
+from dataclasses import replace
 from datetime import UTC, datetime
 from itertools import chain
 from typing import Any
@@ -12,8 +12,6 @@ from redis.backoff import NoBackoff
 from redis.exceptions import ClusterDownError, MovedError, OutOfMemoryError, ReadOnlyError, TryAgainError
 from redis.maint_notifications import MaintNotificationsConfig
 from redis.retry import Retry
-
-from registry.support import exact_json
 
 from .base import (
     LOG_RECREATED,
@@ -42,11 +40,11 @@ from .base import (
     to_text,
 )
 from .receipts import SentMessage
+from .redis_entries import Fields, encode, read_members, write_members
 from .redis_streams_description import ALL_FIELDS, BODY
 
 RAW_NAME = "redis:name:"
 """The prefix of headers that hold the bytes of a field name that isn't UTF-8."""
-Fields = list[tuple[bytes, bytes]]
 MAX_BATCH = 50
 """The maximum number of entries per request, because their size is unknown until they arrive."""
 MAX_PENDING = 10_000
@@ -220,6 +218,10 @@ class RedisStreams(LogBroker, Broker):
             else SendOutcome(SendStatus.REFUSED, f"There is no stream {self.name}.")
         )
 
+    def preview(self, message: OutgoingMessage) -> OutgoingMessage:
+        entry = self._read_entry("0-0", list(chain(*self._build_fields(message))))
+        return replace(message, body=entry.body, headers=entry.headers)
+
     def close(self) -> None:
         self.redis.close()
 
@@ -252,11 +254,11 @@ class RedisStreams(LogBroker, Broker):
             fields.remove((self.field.encode(), body))
             headers = _read_headers(fields)
         elif self.field == ALL_FIELDS:
-            body = _write_members(fields)
+            body = write_members(fields)
             headers = []
         else:
             registry_fields = [field for field in fields if field[0].startswith(REGISTRY_PREFIX.encode())]
-            body = _write_members([field for field in fields if field not in registry_fields])
+            body = write_members([field for field in fields if field not in registry_fields])
             headers = [
                 *_read_headers(registry_fields),
                 (REDIS_FIELDS, f"It has no field {self.field}. The body is all fields."),
@@ -267,15 +269,15 @@ class RedisStreams(LogBroker, Broker):
 
     def _build_fields(self, message: OutgoingMessage) -> Fields:
         if self.field == ALL_FIELDS:
-            return _read_members(message.body)
+            return read_members(message.body)
         by_name = dict(message.headers)
         fields = [
-            (_encode(by_name.get(RAW_NAME + name, name)), _encode(value))
+            (encode(by_name.get(RAW_NAME + name, name)), encode(value))
             for name, value in message.headers
             if name != REDIS_FIELDS and not name.startswith(RAW_NAME)
         ]
         if REDIS_FIELDS in by_name:
-            members = _read_members(message.body)
+            members = read_members(message.body)
             return [*members, *fields] if members else []
         if message.message_id and not get_header(message.headers, MESSAGE_ID):
             fields.append((MESSAGE_ID.encode(), message.message_id.encode()))
@@ -292,10 +294,6 @@ def _read_headers(fields: Fields) -> list[tuple[str, Value]]:
     return headers
 
 
-def _encode(value: Value) -> bytes:
-    return value if isinstance(value, bytes) else to_text(value).encode()
-
-
 def _raise_if_busy(error: redis.ResponseError) -> None:
     is_busy = isinstance(error, OutOfMemoryError | ReadOnlyError | TryAgainError | ClusterDownError)
     if is_busy or str(error).startswith(("BUSY", "MISCONF", "NOREPLICAS")):
@@ -306,29 +304,6 @@ def _describe_error(error: redis.ResponseError) -> str:
     if not isinstance(error, MovedError):
         return str(error)
     return f"It is on another node of the cluster. Write that node into the broker's URL: {error.host}:{error.port}."
-
-
-def _write_members(fields: Fields) -> bytes:
-    """Return the fields as a JSON object. A byte that isn't UTF-8 becomes an escape from \\udc80 to \\udcff."""
-    members = (": ".join(json.dumps(word.decode(errors="surrogateescape")) for word in field) for field in fields)
-    return ("{" + ", ".join(members) + "}").encode()
-
-
-def _read_members(body: bytes) -> Fields:
-    """Return the members of a JSON object as fields, or [] if the body isn't one. Only strings are unquoted."""
-    try:
-        members = exact_json.split_object(body.decode())
-        return [(_encode_escapes(name), _encode_escapes(_unquote(value))) for name, value in members]
-    except (ValueError, RecursionError):
-        return []
-
-
-def _unquote(value: str) -> str:
-    return json.loads(value) if value.startswith('"') else value
-
-
-def _encode_escapes(text: str) -> bytes:
-    return text.encode(errors="surrogateescape")
 
 
 def _parse_position(position: bytes | str) -> tuple[int, int]:

@@ -3,12 +3,17 @@
 import re
 from collections.abc import Iterator
 
-from .base import REDIS_FIELDS, Mode
+from .base import REDIS_FIELDS, Headers, Mode
 from .description import SOCKET, AddressFormat, Description, Difference, Option, Resend
 
 BODY = "body"
 ALL_FIELDS = "*"
 """The kind of a place whose body is made of all fields of an entry, as JSON."""
+
+
+def moves_body(place_kind: str, topic_kind: str, headers: Headers) -> bool:
+    """Whether the body is sent in another field than it was read from. An entry without that field keeps its own."""
+    return REDIS_FIELDS not in dict(headers) and (topic_kind or BODY) != (place_kind or BODY)
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
@@ -18,7 +23,7 @@ def _list_differences(resend: Resend) -> Iterator[Difference]:
     if resend.topic_kind == ALL_FIELDS and resend.place_kind != ALL_FIELDS:
         names = [name for name, _ in resend.sent_headers if not name.startswith("redis:")]
         yield from (Difference("{header} is removed.", name) for name in names)
-    if body_field != (resend.place_kind or BODY):
+    if resend.topic and moves_body(resend.place_kind, resend.topic_kind, resend.stored_headers):
         yield Difference("The source's settings write the body to other fields than it was read from.")
 
 
