@@ -22,7 +22,9 @@ from console.dead_letters import (
     grouping,
     letter,
     letter_actions,
-    letters,
+    queue_actions,
+    queue_page,
+    queue_search,
     redrive_actions,
     redrives,
     retry_dialog,
@@ -94,12 +96,12 @@ OVERRIDE = Buttons(overrides.override, {"act=end": overrides.end, ANY_OTHER: ove
 BROKER = Buttons(brokers.edit, {"act=try": brokers.check_connection})
 QUEUES = Buttons(first_look.pick_queue, {"act=take_over": first_look.pick_and_take_over})
 CONVENTIONS = Buttons(conventions.edit, {"suggest": conventions.suggest, "preview": conventions.show_preview})
-LETTERS = Buttons(
-    letters.letter_list,
+QUEUE = Buttons(
+    queue_page.queue,
     {
-        "act=redrive": letters.retry_selected,
-        "act=discard": letters.discard_selected,
-        **{f"act={name}": letters.build_change_view(name) for name in letters.ACTIONS},
+        "act=redrive": queue_actions.retry_selected,
+        "act=discard": queue_actions.discard_selected,
+        **{f"act={name}": queue_actions.build_change_view(name) for name in queue_actions.ACTIONS},
     },
 )
 LETTER = Buttons(
@@ -110,11 +112,13 @@ LETTER = Buttons(
         "act=note": letter_actions.add_note,
         "act=arrived": letter_actions.mark_delivered,
         "act=lost": letter_actions.mark_not_delivered,
+        "act=accept_duplicate": letter_actions.accept_duplicate,
+        "act=restore_first": letter_actions.restore_first,
         "act=retry": letter_actions.reopen_and_retry,
-        **{f"act={name}": letter_actions.build_change_view(name) for name in letters.ACTIONS},
+        **{f"act={name}": letter_actions.build_change_view(name) for name in queue_actions.ACTIONS},
     },
 )
-RETRY = Buttons(retry_dialog.retry, {"act=send": retry_dialog.send})
+RETRY = Buttons(retry_dialog.retry, {"act=send": retry_dialog.send, "repair": retry_dialog.repair_field})
 REDRIVE = Buttons(
     redrives.redrive,
     {
@@ -122,6 +126,7 @@ REDRIVE = Buttons(
         "act=approve": redrive_actions.approve,
         "act=pause": redrive_actions.pause,
         "act=resume": redrive_actions.resume,
+        "act=send_rest": redrive_actions.send_rest,
         "act=skip_wait": redrive_actions.skip_wait,
         "act=cancel": redrive_actions.cancel,
         "act=change_rate": redrive_actions.change_rate,
@@ -157,9 +162,13 @@ OBSERVED_NAME = Buttons(observation_actions.match_name, {"ignore": observation_a
 OBSERVED_NAMES = Buttons(observation_actions.names, {"undo": observation_actions.undo_name_rule})
 LOOK = Buttons(first_look.look, {"act=take_over": first_look.take_over})
 CAUSES = Buttons(grouping.regroup, {"act=merge": grouping.merge, "act=separate": grouping.separate})
-LETTER_SEARCH = Buttons(letters.search, {"act=continue": letters.continue_search, ANY_OTHER: letters.stop_search})
+LETTERS = Buttons(queue_page.redirect_list, QUEUE.actions)
+LETTER_SEARCH = Buttons(
+    queue_search.search, {"act=continue": queue_search.continue_search, ANY_OTHER: queue_search.stop_search}
+)
 DESTINATIONS = Buttons(
-    destinations.source_destinations, {"remove_alias": destinations.remove_alias, "remove": destinations.remove}
+    destinations.source_destinations,
+    {"remove_alias": destinations.remove_alias, "remove": destinations.remove, "repair": destinations.repair_field},
 )
 LANDSCAPE_PREVIEW = Buttons(
     landscape_imports.preview, {"refresh": landscape_imports.preview, ANY_OTHER: landscape_imports.confirm}

@@ -6,6 +6,7 @@ from django.shortcuts import render
 from console import navigation
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.access import permissions
 from registry.search import finder, question
 
 PARTIALS = {"search-found": "console/search/found.html", "jump-found": "console/search/jump.html"}
@@ -23,6 +24,7 @@ def search(request: PageRequest) -> HttpResponse:
         "pages": navigation.search_pages(query.text, by) if target == "jump-found" else [],
         "answer": finder.find(query, by=by, per_kind=per_kind),
         "query": query,
+        "has_letters": bool(query.text) and permissions.select_readable_sources(by).filter(harvested__gt=0).exists(),
         "kinds": question.KINDS.values(),
         "longest": question.MAX_LENGTH,
     }

@@ -71,6 +71,7 @@ from console.dead_letters import (
     grouping,
     letter,
     letters,
+    queue_search,
     redrives,
     sources,
 )
@@ -387,7 +388,7 @@ urlpatterns = [
     protected_path("dead-letters/letters/<int:letter>/", buttons.LETTER, "letter"),
     protected_path("dead-letters/letters/<int:letter>/edit/", letter.edit, "letter-edit"),
     protected_path("dead-letters/letters/<int:letter>/raw/", letter.raw, "letter-raw"),
-    protected_path("dead-letters/<int:source>/", letters.source, "source"),
+    protected_path("dead-letters/<int:source>/", buttons.QUEUE, "source"),
     protected_path("dead-letters/<int:source>/causes/", buttons.CAUSES, "causes-change"),
     protected_path("dead-letters/<int:source>/causes/merge/", grouping.merge, "causes-merge"),
     protected_path("dead-letters/<int:source>/causes/separate/", grouping.separate, "causes-separate"),
@@ -395,11 +396,12 @@ urlpatterns = [
     protected_path("dead-letters/<int:source>/letters/", buttons.LETTERS, "letters"),
     protected_path("dead-letters/<int:source>/letters/all/", bulk_actions.bulk_action, "letters-all"),
     protected_path("dead-letters/<int:source>/letters/search/", buttons.LETTER_SEARCH, "letters-search"),
-    protected_path("dead-letters/<int:source>/letters/search/stop/", letters.stop_search, "letters-search-stop"),
+    protected_path("dead-letters/<int:source>/letters/search/stop/", queue_search.stop_search, "letters-search-stop"),
     protected_path(
-        "dead-letters/<int:source>/letters/search/continue/", letters.continue_search, "letters-search-continue"
+        "dead-letters/<int:source>/letters/search/continue/", queue_search.continue_search, "letters-search-continue"
     ),
     protected_path("dead-letters/<int:source>/letters/export.<str:format>", letters.export, "letters-export"),
+    protected_path("dead-letters/search/", queue_search.search_all, "dead-letters-search"),
     protected_path("dead-letters/redrives/", redrives.all_redrives, "redrives"),
     protected_path("dead-letters/redrives/<int:job>/", buttons.REDRIVE, "redrive"),
     protected_path("dead-letters/<int:source>/redrive/", buttons.RETRY, "redrive-new"),

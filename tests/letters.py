@@ -76,7 +76,9 @@ def create_broker(environment: Environment, *, kind: str = "redis-streams", slug
     return Broker.objects.create(environment=environment, kind=kind, **defaults | overrides)
 
 
-def create_source(integration: Integration, at: Broker, *, by: Person | None = None, **more: Any) -> DeadLetterSource:
+def create_source(
+    integration: Integration | None, at: Broker, *, by: Person | None = None, **more: Any
+) -> DeadLetterSource:
     """Create a source for the topic orders.events. With `by`, this user has agreed that messages are copied, and it was
     read all the time.
     """

@@ -156,7 +156,7 @@ class LetterDetail(Endpoint):
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
         readable = permissions.select_readable_letters(get_person(request))
         letter = get_object_or_404(readable.select_related("source", "assignee"), pk=key)
-        content = contents.get_masked_content(letter, by=get_person(request))
+        content = contents.get_stored_content(letter, by=get_person(request))
         payload = shapes.LetterPayload(
             form=content.form,
             body=content.body,

@@ -22,6 +22,7 @@ from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation
 from registry.models import DeadLetterGroup, DeadLetterSource, Person
+from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE
 from registry.support.errors import DomainError, Invalid, NotAllowed
 
 
@@ -40,7 +41,12 @@ ACTION_TEXTS: Mapping[str, ActionTexts] = {
     "archive": ActionTexts("Set", "set aside", "You can reopen them until their retention ends.", after="aside"),
     "reopen": ActionTexts("Reopen", "open again", "They are open again."),
     "take": ActionTexts("Assign", "assigned to you", "They are assigned to you.", after="to me"),
-    "discard": ActionTexts("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),
+    "discard": ActionTexts(
+        "Discard",
+        "discarded",
+        "The content of all their failures and edits is deleted permanently.",
+        after="permanently",
+    ),
 }
 
 
@@ -63,10 +69,10 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
     if action not in ACTION_TEXTS:
         raise Http404("Unknown action.")
     try:
-        rows = filters.select_letters(letter_source, by)
+        rows = filters.narrow_to_selection().select_letters(letter_source, by)
     except Invalid:
         # The list shows which filter is invalid.
-        return redirect(f"{reverse('letters', args=[letter_source.pk])}?{request.GET.urlencode()}")
+        return redirect(f"{reverse('source', args=[letter_source.pk])}?{request.GET.urlencode()}")
     plan = bulk_actions.build_preview(letter_source, rows, action, by=by)
     refusal: DomainError | None = None
     if request.method == "POST":
@@ -81,15 +87,16 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
         "source": letter_source,
         "group": group,
         "marked": filters.selected,
-        "filters": [label for label, _ in filters.chips(group)],
+        "filters": [label for label, _ in filters.narrow_to_selection().chips(group)],
         "sweep": plan,
         "states": [(state, *STATUSES[state], count) for state, count in plan.states.items()],
+        "duplicate_count": rows.filter(IS_POSSIBLE_DUPLICATE).count(),
         "act": action,
         "words": ACTION_TEXTS[action],
         "tabs": [
             (name, texts, _build_action_url(letter_source, filters, name)) for name, texts in ACTION_TEXTS.items()
         ],
-        "back": _build_list_url(letter_source, filters),
+        "back": filters.build_url(letter_source),
         "first": _build_action_url(letter_source, filters, "archive"),
         "needs_reason": bulk_actions.BULK_ACTIONS[action].needs_reason,
         "most": MAX_AT_ONCE,
@@ -113,12 +120,8 @@ def _apply(request: PageRequest, plan: BulkPreview, filters: LetterFilters, by: 
         messages.warning(request, f"It then stopped. {outcome.error.message} {outcome.error.fix}")
     if outcome.error or not plan.fits_one_run:
         return redirect(_build_action_url(plan.source, filters, plan.act))
-    return redirect(_build_list_url(plan.source, filters))
+    return redirect(filters.build_url(plan.source))
 
 
 def _build_action_url(source: DeadLetterSource, filters: LetterFilters, action: str) -> str:
     return f"{reverse('letters-all', args=[source.pk])}?{'&'.join(filter(None, (filters.query, f'act={action}')))}"
-
-
-def _build_list_url(source: DeadLetterSource, filters: LetterFilters) -> str:
-    return reverse("letters", args=[source.pk]) + (f"?{filters.query}" if filters.query else "")

@@ -14,16 +14,18 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
-from console.dead_letters.retry_dialog import get_dialog_url
+from console.dead_letters.retry_dialog import RetryForm, get_dialog_url
 from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.common import add_form_errors, get_form_status
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
+from registry.brokers.redis_streams_description import moves_body
 from registry.dead_letters import destinations
 from registry.dead_letters.connecting import places, readers
+from registry.dead_letters.redrives.proposals import Proposer
 from registry.dead_letters.redrives.route import load_route
-from registry.models import Broker, DeadLetterSource, Person
+from registry.models import DeadLetterSource, Person
 from registry.support.errors import Conflict, Invalid
 
 
@@ -43,10 +45,14 @@ class DestinationForm(forms.Form):
         required=False, max_length=300, label="Consumer group", help_text="Leave it empty for all of them."
     )
 
-    def __init__(self, *args: Any, broker: Broker, **kwargs: Any) -> None:
+    def __init__(self, *args: Any, source: DeadLetterSource, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
+        broker = source.broker
         if kind_field := build_kind_field(broker, BROKERS[broker.kind].topic_kinds):
             kind_field.required = False
+            if BROKERS[broker.kind].has_free_kinds:
+                kind_field.initial = source.place_kind
+                kind_field.help_text = "The consumer usually expects the field that this source reads."
             self.fields["topic_kind"] = kind_field
 
 
@@ -66,7 +72,7 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
     letter_source = get_object_or_404(select_sources(), pk=source)
     dialog_url = get_dialog_url(request)
     form = DestinationForm(
-        request.POST if request.method == "POST" else None, broker=letter_source.broker, initial=request.GET.dict()
+        request.POST if request.method == "POST" else None, source=letter_source, initial=request.GET.dict()
     )
     if form.is_bound and (topic := _try_add(letter_source, form, by)):
         messages.success(request, f"{topic} is a destination now.")
@@ -82,6 +88,8 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
         "form": form,
         "dialog_url": dialog_url,
         "may_keep": may_keep,
+        "may_design": letter_source.integration is None and permissions.may_edit(by),
+        "mismatched_topics": _list_mismatched(letter_source),
         "proposed_queues": destinations.propose(letter_source) if may_keep and not dialog_url else [],
     }
     status = get_form_status(form)
@@ -107,12 +115,28 @@ def remove_alias(request: PageRequest, source: int) -> HttpResponse:
     return redirect(reverse("source-destinations", args=[source], query=request.GET))
 
 
+@require_POST
+def repair_field(request: PageRequest, source: int) -> HttpResponse:
+    letter_source = get_object_or_404(select_sources(), pk=source)
+    destinations.use_source_field(letter_source, RetryForm.read(request)["repair"], by=get_user(request))
+    messages.success(request, "The body is now sent in the field that it is read from.")
+    return redirect(request.get_full_path())
+
+
+def _list_mismatched(source: DeadLetterSource) -> list[str]:
+    if not BROKERS[source.broker.kind].has_free_kinds or source.original_message_field:
+        return []
+    return [topic for topic, kind in Proposer(source).kinds.items() if moves_body(source.place_kind, kind, ())]
+
+
 def _try_add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str | None:
     """Return the added topic. If it is refused, add the problems to the fields and return None."""
     permissions.require_source_keeper(by, source.owner)
     if not form.is_valid():
         return None
     fields = form.cleaned_data
+    if BROKERS[source.broker.kind].has_free_kinds:
+        fields["topic_kind"] = fields["topic_kind"] or Proposer(source).kinds.get(fields["topic"], source.place_kind)
     fields["topic_kind"] = fields.get("topic_kind") or places.fetch_queue_kinds(source.broker).get(fields["topic"], "")
     if BROKERS[source.broker.kind].topic_kinds and not fields["topic_kind"]:
         form.add_error("topic", "No queue of this name was found. Check the name, or choose a kind to add it anyway.")

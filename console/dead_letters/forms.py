@@ -50,7 +50,7 @@ def _build_code_field(label: str, help_text: str = "", *, max_length: int = 300)
 class BrokerForm(forms.Form):
     """A broker in one environment."""
 
-    slug = forms.CharField(max_length=100, label="Slug", help_text=f"The name that design records use. {SLUG_HELP}")
+    slug = forms.CharField(max_length=100, label="Name", help_text=f"The name that design records use. {SLUG_HELP}")
     environment = forms.ModelChoiceField(Environment.objects.all(), empty_label="Choose…")
     kind = forms.ChoiceField(choices=[("", "Choose…"), *Broker.Kind.choices])
     url = forms.CharField(
@@ -145,7 +145,7 @@ class SourceSettingsForm(forms.Form):
         required=False,
         widget=forms.Textarea(attrs={"rows": 3, "spellcheck": "false"}),
         label="Searchable",
-        help_text="Fields and headers to search by. Their values are stored unencrypted. One per line.",
+        help_text="Full paths and headers for the API's filter, one per line. Their values are stored unencrypted.",
     )
     retention_days = forms.IntegerField(
         initial=30,
@@ -235,3 +235,9 @@ class SourceForm(SourceSettingsForm):
         assert isinstance(topic, forms.ChoiceField)
         broker.queryset = Broker.objects.filter(is_active=True).select_related("environment")
         topic.choices = [("", "Choose…"), *((name, name) for name in topics)]
+
+    def to_arguments(self) -> dict[str, Any]:
+        arguments = super().to_arguments()
+        if BROKERS[arguments["broker"].kind].has_free_kinds:
+            arguments["topic_kind"] = arguments["topic_kind"] or arguments["place_kind"]
+        return arguments

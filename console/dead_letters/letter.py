@@ -7,7 +7,6 @@ from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import Q
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
@@ -16,6 +15,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
+from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import find_clauses
 from console.error_pages import get_status, list_problems
 from console.forms.action_forms import ActionForm, NumberField, TextField, TextListField
@@ -24,15 +24,16 @@ from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from console.text import visible_text
 from registry.access import permissions
-from registry.dead_letters import actions, edits, failure_headers, sources
+from registry.brokers.base import REDIS_FIELDS
+from registry.dead_letters import actions, duplicates, edits, failure_headers, lineages, sources
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.dead_letters.redrives.route import load_route
-from registry.models import DeadLetter, Person
+from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
 from registry.services.validation import normalize_like_browser
-from registry.support.errors import DomainError
+from registry.support.errors import Conflict, DomainError
 from registry.support.shortening import shorten
 
 EDIT_TEMPLATE = "console/dead_letters/edit.html"
@@ -104,6 +105,7 @@ def render_page(
     refusal: DomainError | None = None,
 ) -> HttpResponse:
     context = _build_context(dead_letter, get_user(request)) | {"posted": typed or {}, "act": action, "problems": []}
+    context["list_query"] = LetterFilters.from_query(request.GET, dead_letter.source).query
     context |= {"revealed": revealed[:MAX_SHOWN_LENGTH], "revealed_size": len(revealed)}
     if refusal:
         context |= {"problems": list_problems(refusal), "refused_at": _locate_error(context)}
@@ -191,14 +193,16 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
     integration = dead_letter.source.integration
     design = integration.in_force if integration else None
     route = load_route(dead_letter.source, dead_letter.destination)
-    attempts = dead_letter.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
+    failures = lineages.select_failures([dead_letter])
+    attempts = RedriveAttempt.objects.filter(letter__in=failures).select_related("item__job__requested_by")
+    attempts = attempts.defer("item__job__plan")
     return {
         "letter": dead_letter,
         "source": dead_letter.source,
         "clause": find_clauses(route, [dead_letter.pk]).get(dead_letter.pk),
         "content": content,
         "meaning": failure_headers.explain_reason(content.failure.reason),
-        "headers": [causes.build_row(header) for header in content.headers],
+        "headers": [causes.build_row(header) for header in content.headers if header.name != REDIS_FIELDS],
         "facts": {
             name: dead_letter.facts[name]
             for name in sources.list_searchable_names(dead_letter.source)
@@ -213,21 +217,54 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
         "moves": letter_history.build_steps(
             shorten(dead_letter.moves.select_related("by").order_by("-version"), MAX_MOVES, "steps of its history")
         ),
-        "notes": [
-            (note, content.values.redact(note.text))
-            for note in shorten(dead_letter.notes.select_related("by"), MAX_NOTES, "notes")
-        ],
+        "notes": _list_notes(dead_letter, content.values, by),
+        "latest": failures.exclude(state=State.RETURNED).order_by("-twin_id", "-pk").first,
+        "has_other_first_body": _has_other_first_body(dead_letter),
+        **_describe_twin(dead_letter, by),
         "edits": _list_edits(dead_letter, content.values, by),
         "tries": [
             (attempt, letter_history.describe_outcome(attempt))
-            for attempt in shorten(attempts.order_by("-number"), MAX_MOVES, "attempts")
+            for attempt in shorten(attempts.order_by("-claimed_at", "-number"), MAX_MOVES, "attempts")
         ],
         "lineage": _list_lineage(dead_letter),
         "may_keep": lambda: permissions.may_manage_sources(by, dead_letter.source.owner),
         "may_redrive": permissions.may_redrive(by),
-        "may_reopen": dead_letter.state in actions.REOPENABLE and content.form != "gone",
+        "may_reopen": dead_letter.state in actions.REOPENABLE and content.form != "gone" and not dead_letter.twin_id,
         "is_decided_on": dead_letter.state in DECIDABLE_STATES,
         "may_reveal": permissions.may_reveal(by),
+    }
+
+
+def _list_notes(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> list[tuple[LetterNote, str]]:
+    """A note may quote a masked value of the failure at which it was written."""
+    all_notes = LetterNote.objects.filter(letter__in=lineages.select_failures([dead_letter])).order_by("pk")
+    hidden_by_letter = {dead_letter.pk: HiddenValues()}
+    notes = []
+    for note in shorten(all_notes.select_related("by"), MAX_NOTES, "notes"):
+        if note.letter_id not in hidden_by_letter:
+            hidden_by_letter[note.letter_id] = contents.get_masked_content(note.letter, by=by).values
+        notes.append((note, hidden.redact(hidden_by_letter[note.letter_id].redact(note.text))))
+    return notes
+
+
+def _has_other_first_body(dead_letter: DeadLetter) -> bool:
+    if dead_letter.root is None or dead_letter.state != State.OPEN:
+        return False
+    try:
+        return contents.decode(dead_letter.root).body != contents.decode(dead_letter).body
+    except Conflict:
+        return False
+
+
+def _describe_twin(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
+    if not dead_letter.twin_id:
+        return {"may_discard": dead_letter.state in actions.DISCARDABLE}
+    twin = duplicates.load_twins([dead_letter]).get(dead_letter.twin_id)
+    discardable = DeadLetter.objects.of_state(*actions.DISCARDABLE).filter(duplicates.build_discardable_condition())
+    return {
+        "twin": twin,
+        "twin_content": contents.get_masked_content(twin.letter, by=by) if twin else None,
+        "may_discard": discardable.filter(pk=dead_letter.pk).exists(),
     }
 
 
@@ -241,12 +278,7 @@ def _find_trace_id(headers: Iterable[MaskedHeader]) -> str:
 
 def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
     """Return all dead letters of the same message, oldest first, or an empty list if it failed only once."""
-    root = dead_letter.root_id or dead_letter.pk
-    relatives = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
-    relatives = relatives.only(
-        "state", "is_result_unknown", "moved_by_id", "died_at", "parent_id", "error_class", "reason"
-    )
-    rows = shorten(relatives, MAX_LINEAGE, "failures of this message")
+    rows = shorten(lineages.select_failures([dead_letter]), MAX_LINEAGE, "failures of this message")
     return rows if len(rows) > 1 else []
 
 

@@ -12,11 +12,11 @@ from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
 from console.dead_letters.letter import build_download, get_readable_letter, render_page
-from console.dead_letters.letters import ACTIONS
-from console.forms.action_forms import ActionForm, TextField
+from console.dead_letters.queue_actions import ACTIONS
+from console.forms.action_forms import ActionForm, FlagField, TextField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest, View
-from registry.dead_letters import actions
+from registry.dead_letters import actions, edits
 from registry.dead_letters.content import contents
 from registry.models import DeadLetter
 from registry.support.errors import DomainError
@@ -30,6 +30,10 @@ class WhyForm(ActionForm):
 
 class RevealForm(WhyForm):
     path = TextField()
+
+
+class DuplicateForm(ActionForm):
+    is_confirmed = FlagField()
 
 
 class LetterNoteForm(ActionForm):
@@ -88,6 +92,22 @@ def mark_not_delivered(request: PageRequest, dead_letter: DeadLetter, typed: For
 @_letter_action(WhyForm)
 def reopen_and_retry(request: PageRequest, dead_letter: DeadLetter, typed: FormData) -> HttpResponse:
     actions.reopen(dead_letter.source, [dead_letter.pk], reason=typed["why"] or "To redrive it.", by=get_user(request))
+    return _lead_to_dialog(dead_letter)
+
+
+@_letter_action(DuplicateForm)
+def accept_duplicate(request: PageRequest, dead_letter: DeadLetter, typed: FormData) -> HttpResponse:
+    actions.accept_duplicate(dead_letter, is_confirmed=typed["is_confirmed"], by=get_user(request))
+    return _lead_to_dialog(dead_letter)
+
+
+@_letter_action(ActionForm)
+def restore_first(request: PageRequest, dead_letter: DeadLetter, typed: FormData) -> HttpResponse:
+    edits.restore_first(dead_letter, by=get_user(request))
+    return _lead_to_dialog(dead_letter)
+
+
+def _lead_to_dialog(dead_letter: DeadLetter) -> HttpResponse:
     return redirect(reverse("redrive-new", args=[dead_letter.source_id], query={"letters": dead_letter.pk}))
 
 
@@ -106,4 +126,4 @@ def build_change_view(name: str) -> View:
 
 def _confirm(request: PageRequest, dead_letter: DeadLetter, message: str) -> HttpResponse:
     messages.success(request, message)
-    return redirect("letter", dead_letter.pk)
+    return redirect(request.get_full_path())

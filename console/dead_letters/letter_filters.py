@@ -1,29 +1,29 @@
 """Filters of a list of messages: reads them from an address, describes them, and writes them into an address."""
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
-from urllib.parse import urlencode
+from urllib.parse import parse_qsl, urlencode
 
-from django.db.models import Exists, OuterRef, Q
+from django.db.models import Exists, OuterRef
 from django.http import QueryDict
+from django.urls import reverse
 
 from console.dead_letters import statuses
 from console.forms.numbers import parse_number
 from console.lists.list_pages import Choice
 from console.lists.listings import clean_param
-from console.text import visible_text
-from registry.dead_letters import sources
+from registry.dead_letters.content import search_terms
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.design.record.findings import Problem
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Invalid
-from registry.support.shortening import shorten
 
 MAX_LENGTH = 300
-MAX_ERROR_CHOICES = 50
 LABELS: Mapping[str, str] = {
+    "search": "Search",
     "body": "Contains",
     "q": "Error, ID or key",
     "state": "State",
@@ -41,6 +41,8 @@ LABELS: Mapping[str, str] = {
     "letters": "Messages",
 }
 """Labels of the filters."""
+FORM_FILTERS = ("search", "state", "age", "assignee")
+"""The page has controls for these. The others come from links."""
 TEXT_FILTERS = [name for name in LABELS if name != "letters"]
 
 
@@ -50,41 +52,53 @@ class LetterFilters:
 
     texts: Mapping[str, str]
     facts: Mapping[str, str]
-    unnamed_value: str = ""
-    """A value that was typed without choosing its field."""
     selected: tuple[str, ...] = ()
     """The numbers of the selected messages. If empty, all matching messages are meant."""
 
     @classmethod
     def from_query(cls, query: QueryDict, source: DeadLetterSource) -> "LetterFilters":
-        """Read the filters from a query. Facts are written as `fact=tenant=nl`; a form adds one as `fact_name` and
+        """Read the filters from a query. Facts are written as `fact=tenant=nl`; older links have `fact_name` and
         `fact_value`.
         """
         facts = parse_facts((clean_param(fact, max_length=2 * MAX_LENGTH) for fact in query.getlist("fact")), source)
         name, value = (clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in ("fact_name", "fact_value"))
-        facts |= {name: value} if name else {}
+        facts |= {name: value} if name or value else {}
         texts = {key: clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in TEXT_FILTERS}
-        return cls(texts, facts, "" if name else value, _parse_numbers(query))
+        # A search that is too long is refused, because a part of it would match other messages.
+        texts["search"] = re.sub(r"[\t\r\n]", " ", clean_param(query.get("search", ""), 2 * search_terms.MAX_LENGTH))
+        return cls(texts, facts, _parse_numbers(query))
 
     @property
     def state(self) -> str:
         return self.texts["state"]
 
-    def build_selector(self, source: DeadLetterSource, by: Person) -> Selector:
+    def change(self, **texts: str) -> "LetterFilters":
+        return replace(self, texts={**self.texts, **texts})
+
+    def narrow_to_selection(self) -> "LetterFilters":
+        """An action on selected messages means just these. The other filters only lead back to the page."""
+        return replace(self, texts=dict.fromkeys(self.texts, ""), facts={}) if self.selected else self
+
+    def build_url(self, source: DeadLetterSource) -> str:
+        """Return the queue's page with these filters, and without the selection."""
+        return f"{reverse('source', args=[source.pk])}?{replace(self, selected=()).query}".removesuffix("?")
+
+    def build_selector(self, source: DeadLetterSource, by: Person, **bounds: Any) -> Selector:
         """Return the selector for these filters, without the state. Raises Invalid."""
-        if self.state and statuses.build_condition(self.state) is None:
+        if self.state and not statuses.list_conditions(self.state):
             raise Invalid([Problem("state", "is not a message state", "Choose an option from the list.")])
-        if self.unnamed_value:
-            raise Invalid([Problem("fact_name", "is missing", "Choose the field or header whose value you typed.")])
+        if self.texts["search"] and self.texts["body"]:
+            raise Invalid([Problem("search", "can't be combined with “Contains”", "Remove one of them.")])
         criteria: dict[str, Any] = {name: value for name, value in self.texts.items() if name != "state"}
         criteria |= {"facts": self.facts, "group": parse_number(self.texts["group"]) or self.texts["group"]}
         criteria["letters"] = [parse_number(key) or key for key in self.selected]
-        return Selector.read(criteria, by=by).require_searchable(source)
+        criteria["searches_closed"] = self.texts["search"] and self.state not in statuses.UNCLOSED
+        return Selector.read(criteria | bounds, by=by).require_searchable(source)
 
     def select_letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
         """Return the matching messages, unordered. Raises Invalid."""
         rows = self.build_selector(source, by).select(source)
-        return rows.filter(statuses.build_condition(self.state) or Q())
+        return rows.filter(statuses.build_condition(self.state))
 
     @property
     def query(self) -> str:
@@ -101,16 +115,34 @@ class LetterFilters:
     def chips(self, group: DeadLetterGroup | None) -> Iterator[tuple[str, str]]:
         """Return a description of each filter, with the query string without that filter."""
         for name, value in self.texts.items():
-            if value:
-                yield (
-                    f"{LABELS[name]}: {describe_value(name, value, group)}",
-                    replace(self, texts={**self.texts, name: ""}).query,
-                )
+            if name == "search":
+                yield from self._list_search_chips()
+            elif value and (name, value) != ("state", "open"):
+                yield f"{LABELS[name]}: {describe_value(name, value, group)}", self.change(**{name: ""}).query
         if self.selected:
-            yield f"Messages: {len(self.selected):,} by hand", replace(self, selected=()).query
+            yield f"{len(self.selected):,} selected", replace(self, selected=()).query
         for name, value in self.facts.items():
             others = {key: other_value for key, other_value in self.facts.items() if key != name}
             yield f"{name}: {value}", replace(self, facts=others).query
+
+    @property
+    def clauses(self) -> search_terms.Clauses:
+        """The terms of the search; none if it is invalid."""
+        try:
+            return search_terms.parse(self.texts["search"])
+        except Invalid:
+            return []
+
+    @property
+    def hidden_inputs(self) -> list[tuple[str, str]]:
+        """The filters from links, which a new search keeps."""
+        return [pair for pair in parse_qsl(self.query) if pair[0] not in (*FORM_FILTERS, "body")]
+
+    def _list_search_chips(self) -> Iterator[tuple[str, str]]:
+        clauses = self.clauses
+        for clause in clauses:
+            others = [other for other in clauses if other != clause]
+            yield search_terms.write([clause]), self.change(search=search_terms.write(others)).query
 
 
 def _parse_numbers(query: QueryDict) -> tuple[str, ...]:
@@ -121,17 +153,10 @@ def _parse_numbers(query: QueryDict) -> tuple[str, ...]:
 
 def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, Any]:
     """Return the choices for the list's filters."""
-    groups = DeadLetterGroup.objects.filter(source=source).exclude(error_class="").order_by("-last_at", "-pk")
-    errors = shorten(groups.values_list("error_class", flat=True), MAX_ERROR_CHOICES, "errors to filter by")
     return {
-        "states": statuses.LABELS.items(),
+        "states": [*statuses.LABELS.items(), (statuses.ALL, "Any")],
         "ages": [(value, label) for value, (label, *_) in AGES.items()],
-        # Options cannot contain badges for invisible characters. Errors that need one can be found through their cause.
-        "errors": dict.fromkeys(
-            error_class for error_class in errors if visible_text.replace_with_code_points(error_class) == error_class
-        ),
         "assignees": _list_assignees(source, filters.texts["assignee"]),
-        "fact_names": sources.list_searchable_names(source),
     }
 
 
@@ -144,7 +169,7 @@ def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:
 
 def describe_value(name: str, value: Any, group: DeadLetterGroup | None) -> str:
     if name == "state":
-        return str(value).replace("_", " ")
+        return statuses.LABELS.get(value, str(value)).replace("_", " ").lower()
     if name == "age":
         return AGES[value][0].lower() if value in AGES else value
     if name == "assignee" and value in (ME, NOBODY):

@@ -14,7 +14,7 @@ STATE_TEXTS: Mapping[str, str] = {
     State.PUBLISHED: "confirmed by the broker",
     State.UNCERTAIN: "delivery uncertain",
     State.RESOLVED: "processed, as reported by its consumer",
-    State.PRESUMED_RESOLVED: "taken, not come back",
+    State.PRESUMED_RESOLVED: "didn't fail again",
     State.RETURNED: "failed again",
     State.PARKED: "held back",
     State.ARCHIVED: "no redrive is planned",
@@ -49,7 +49,13 @@ class Step:
 
 
 def build_steps(moves: Iterable[LetterMove]) -> list[Step]:
-    return [Step(move, STATUSES[move.became][0], _describe_move(move)) for move in moves]
+    steps = []
+    for move in moves:
+        status = STATUSES[move.became][0]
+        if move.became == State.PARKED and not move.by_id:
+            status = "duplicate" if move.letter.twin_id else "open"
+        steps.append(Step(move, status, _describe_move(move)))
+    return steps
 
 
 def describe_outcome(attempt: RedriveAttempt) -> str:

@@ -65,7 +65,7 @@ def _redrive_action(form_class: type[ActionForm], *, field: str) -> Callable[[Ac
 @_redrive_action(RedriveNoteForm, field="note")
 def start(job: RedriveJob, typed: FormData, by: Person) -> str:
     jobs.start(job, by=by)
-    return "Its messages are being collected."
+    return "It is starting."
 
 
 @_redrive_action(RedriveNoteForm, field="note")
@@ -84,6 +84,12 @@ def pause(job: RedriveJob, typed: FormData, by: Person) -> str:
 def resume(job: RedriveJob, typed: FormData, by: Person) -> str:
     jobs.resume(job, by=by, note=typed["note"])
     return "Resumed."
+
+
+@_redrive_action(RedriveNoteForm, field="note")
+def send_rest(job: RedriveJob, typed: FormData, by: Person) -> str:
+    jobs.send_rest(job, by=by)
+    return "The rest is being sent. What fails again will be open."
 
 
 @_redrive_action(RedriveNoteForm, field="note")

@@ -1,15 +1,18 @@
 """The progress of a redrive as shown on its page: its waves, and the segments of its progress bar."""
 
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from registry.dead_letters.redrives import differences, messages
 from registry.dead_letters.redrives.jobs import WAVES, Progress
 from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
-from registry.models import RedriveJob
+from registry.design.quantities.plurals import format_count
+from registry.models import DeadLetterSource, RedriveJob
 
 WIDTH, HEIGHT = 1_000, 10
 RESULT_STYLES = {
@@ -22,6 +25,8 @@ RESULT_STYLES = {
     Result.SENT: ("sending", "half"),
 }
 """The badge and the icon of each result. Only what was processed looks like a success."""
+NO_REASON = "Redriven without a reason"
+"""What the API and the events have if a person gave none."""
 WAVE_NAMES = ("One message", "Ten more", "The rest")
 
 
@@ -62,13 +67,31 @@ def build_segments(progress: Progress) -> tuple[Segment, ...]:
     )
 
 
+def build_title(job: RedriveJob, may_read: bool) -> str:
+    """Return the reason, or else what was sent. A search quotes messages, so only their readers see it."""
+    if job.reason != NO_REASON:
+        return job.reason
+    title = format_count(job.total, "message") if job.total else "Messages"
+    search = job.selector.get("search") if may_read else ""
+    return f"{title}, {search}" if search else title
+
+
+def list_own_differences(plan_differences: Iterable[Any], source: DeadLetterSource) -> list[dict[str, Any]]:
+    """Leave out what is true of every redrive on this broker. A stored plan has its differences as JSON."""
+    common_texts = differences.describe_common_differences(messages.replace_topic(source, "", ""))
+    entries = [entry if isinstance(entry, dict) else asdict(entry) for entry in plan_differences]
+    return [entry for entry in entries if entry["text"] not in common_texts]
+
+
 def build_headline(job: RedriveJob, progress: Progress) -> str:
     """Name the result that most messages have."""
+    if progress.came_back == progress.sent == 1 < progress.total:
+        return "The first one failed again"
     steps = (
         (progress.came_back, "failed again"),
         (progress.result_unknown, "sent, result unknown"),
-        (progress.acknowledged, "taken, may still come back"),
-        (progress.stayed_away, f"taken, not come back within {describe_return_time(job)}"),
+        (progress.acknowledged, "delivered, watching"),
+        (progress.stayed_away, f"didn't fail again within {describe_return_time(job)}"),
         (progress.processed, "processed"),
     )
     count, words = max(steps, key=lambda step: step[0])

@@ -12,6 +12,7 @@ from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
+from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import describe_error, get_status
 from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
@@ -84,6 +85,7 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     waiting_for_me = shorten(all_jobs.waiting_for(by).order_by("requested_at", "pk"), MAX_ACTIVE, "unfinished redrives")
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
     context = {
+        "may_read": permissions.may_redrive(by),
         "to_second": waiting_for_me,
         "moving": shorten(active.order_by("-requested_at", "-pk"), MAX_ACTIVE, "unfinished redrives"),
         "page": paginate(all_jobs.ended(), order="-requested_at", cursor=read_cursor(request.GET)),
@@ -125,6 +127,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "has_answers": bool(job.question) and may_answer and request.GET.get("actions") != "all",
         "job": job,
         "is_unattended": not is_over and not redrive_notices.is_attended(job),
+        "back": LetterFilters.from_query(request.GET, job.source).build_url(job.source),
+        "may_send_rest": allowed["may_resume"] and progress.waiting and not jobs.is_bound_by_approval(job, by),
         "source": job.source,
         "progress": progress,
         "parts": parts,

@@ -6,16 +6,19 @@ from typing import Any
 from uuid import uuid4
 
 from django.contrib import messages
-from django.db.models import QuerySet
+from django.db.models import Max, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render, resolve_url
+from django.utils import timezone
 from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
+from console.dead_letters import statuses
 from console.dead_letters.forms import parse_rate
-from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
+from console.dead_letters.letter_filters import LetterFilters
+from console.dead_letters.redrive_progress import NO_REASON
 from console.error_pages import get_status, list_problems
 from console.forms.action_forms import ActionForm, FlagField, LineField, NumberField, TextField, TextListField
 from console.forms.form_pages import FormData
@@ -23,7 +26,7 @@ from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
-from registry.dead_letters import edits, sources
+from registry.dead_letters import destinations, edits, sources
 from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import jobs, proposals, round_trip, skipped_envelopes, targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
@@ -31,18 +34,22 @@ from registry.dead_letters.redrives.proposals import Option, Question
 from registry.dead_letters.redrives.route import is_few
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, RedriveJob
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, PayloadEdit, Person, RedriveJob
+from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE
 from registry.support.errors import DomainError, NotAllowed
 from registry.support.shortening import shorten
 
 MAX_NAMES = 6
 FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent", "limit")
-NO_REASON = "Redriven without a reason"
 
 
 class RetryForm(ActionForm):
     idempotency_key = TextField()
     seen = NumberField()
+    newest = NumberField()
+    shown_at = LineField()
+    newest_edit = NumberField()
+    repair = TextField()
     destination = TextListField()
     warned = TextListField()
     reason = LineField()
@@ -66,8 +73,26 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
 @never_cache
 @require_POST
 def send(request: PageRequest, source: int) -> HttpResponse:
-    """Start the redrive if the plan has not changed."""
+    """Send the messages that were shown, unless their plan has changed."""
     return _handle(request, source, sends=True)
+
+
+@never_cache
+@require_POST
+def repair_field(request: PageRequest, source: int) -> HttpResponse:
+    letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
+    destinations.use_source_field(letter_source, RetryForm.read(request)["repair"], by=get_user(request))
+    return _handle(request, source, sends=False)
+
+
+def _select_shown(source: DeadLetterSource, filters: LetterFilters, typed: FormData, by: Person) -> Selector:
+    """Limit the selection to the messages that were open when the dialog was first shown."""
+    shown_at = typed["shown_at"] or timezone.now()
+    selector = filters.narrow_to_selection().build_selector(source, by, newest=typed["newest"], shown_at=shown_at)
+    if selector.newest is None:
+        letters = selector.select_so_far(source, selector.find_search(source))
+        selector = replace(selector, newest=letters.aggregate(key=Max("pk"))["key"])
+    return replace(selector, limit=parse_rate(typed["limit"]) or None)
 
 
 def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
@@ -77,11 +102,16 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
     if request.method != "POST" and may_accept and not permissions.may_redrive(by):
         return _lead_to_settings(request, letter_source)
     permissions.require_redriver(by)
-    selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
-    selector = replace(selector, limit=parse_rate(typed["limit"]) or None)
+    filters = LetterFilters.from_query(request.GET, letter_source)
+    selector = _select_shown(letter_source, filters, typed, by)
     if started_job := _find_started(letter_source, typed, by):
         return redirect("redrive", started_job.pk)
-    letters = selector.select(letter_source).of_state(DeadLetter.State.OPEN).order_by()
+    if not selector.is_searched(letter_source):
+        messages.warning(request, "The search has not finished. Nothing was sent.")
+        return redirect(filters.build_url(letter_source))
+    selection = selector.select(letter_source)
+    letters = selection.of_state(DeadLetter.State.OPEN).order_by()
+    newest_edit = PayloadEdit.objects.filter(letter__in=letters).aggregate(key=Max("pk"))["key"] or 0
     is_content_gone = round_trip.is_content_gone(letter_source, letters)
     questions = [] if is_content_gone else proposals.list_questions(letter_source, letters)
     _answer(questions, request, typed, may_accept=may_accept)
@@ -113,8 +143,11 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         try:
             Selector.read({"limit": parse_rate(typed["limit"])})
             _require_as_seen(plans, questions, seen, typed)
+            if typed["shown_at"] and newest_edit > (typed["newest_edit"] or 0):
+                raise DomainError("One of these messages was just edited.", "Check it again. Nothing was sent.")
             _require_sound_trips(trips, typed)
-            return redirect("redrive", _start(letter_source, selector, ready_plans, questions, typed, by).pk)
+            job = _start(letter_source, selector, ready_plans, questions, typed, by)
+            return redirect(f"{resolve_url('redrive', job.pk)}?{replace(filters, selected=()).query}".removesuffix("?"))
         except DomainError as error:
             problems, status = list_problems(error), get_status(error)
     plan = (ready_plans or plans)[0]
@@ -136,11 +169,16 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "may_choose": any(_list_allowed(question, may_accept=may_accept) for question in questions),
         "sending": sending,
         "seen": seen,
+        "selector": selector,
+        "newest_edit": newest_edit,
+        "back": filters.build_url(letter_source),
+        "duplicate_count": selection.filter(IS_POSSIBLE_DUPLICATE).count(),
         "staying": plan.total - sending,
         "forbidden_count": sum(part.not_sent for part in plans),
         "is_few": is_few(sending),
+        "left_out_count": _count_left_out(selection, filters),
         "max_letters": MAX_LETTERS,
-        "chosen": _describe_selection(letter_source, selector),
+        "chosen": _describe_selection(letter_source, filters, selector),
         "posted": typed,
         "key": typed["idempotency_key"] or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
@@ -278,13 +316,16 @@ def _start(
     )
 
 
-def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tuple[str, str]]:
+def _describe_selection(source: DeadLetterSource, filters: LetterFilters, selector: Selector) -> list[str]:
     group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
-    by_hand = {"letters": f"{len(selector.letters):,} by hand"} if selector.letters else {}
-    criteria = selector.to_json() | by_hand
-    criteria.pop("limit", None)
-    facts = criteria.pop("facts", {})
-    return [*((LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()), *facts.items()]
+    return [label for label, _ in filters.narrow_to_selection().change(state="").chips(group)]
+
+
+def _count_left_out(selection: QuerySet[DeadLetter], filters: LetterFilters) -> int:
+    """Count the messages that the queue's page listed, but that no redrive takes."""
+    listed = selection.filter(statuses.build_condition(filters.narrow_to_selection().state or statuses.ALL))
+    left_out = listed.exclude(state=DeadLetter.State.OPEN).exclude(IS_POSSIBLE_DUPLICATE)
+    return left_out.order_by()[: MAX_LETTERS + 1].count()
 
 
 def _list_edits(targeted_letters: QuerySet[Any], plans: list[Plan]) -> list[Any]:

@@ -1,5 +1,6 @@
 """The sources of an integration's dead letters: those defined, those its design proposes, and their settings."""
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from django.contrib import messages
@@ -23,7 +24,7 @@ from registry.access import permissions
 from registry.dead_letters import designs, guarantees
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.collection import reading_modes
-from registry.dead_letters.content import contents, mask_check
+from registry.dead_letters.content import contents, mask_check, searchable_check
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
@@ -35,6 +36,7 @@ from registry.support.shortening import shorten
 
 MAX_COUNT = 10_000
 MAX_CAUSES = 10
+MAX_PATHS = 3
 CONSENT_LABEL = "I confirm this for this source"
 LABELS = {"mode": "Reading", "agreed": CONSENT_LABEL}
 
@@ -124,7 +126,9 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         try:
             if message := _save(letter_source, form, typed, by):
                 messages.success(request, message)
-                letter_source.refresh_from_db(fields=["masked"])
+                letter_source.refresh_from_db(fields=["masked", "searchable"])
+                for warning in _describe_searchable_problems(letter_source, by):
+                    messages.warning(request, warning)
                 if warning := _describe_mask_problem(letter_source, old_masks, by):
                     messages.warning(request, warning)
                 return redirect(get_dialog_url(request) or request.path)
@@ -179,6 +183,17 @@ def _describe_mask_problem(source: DeadLetterSource, old_masks: list[str], by: P
         return ""
     names = join_words(f"“{name}”" for name in unmatched)
     return f"Not found in the latest messages: {names}. A misspelt mask hides nothing."
+
+
+def _describe_searchable_problems(source: DeadLetterSource, by: Person) -> Iterator[str]:
+    if not source.searchable or not permissions.may_read_messages(by, source.pk):
+        return
+    samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
+    if not samples:
+        return
+    for name, paths in searchable_check.propose_paths(source, samples).items():
+        proposal = " or ".join(f"“{path}”" for path in paths[:MAX_PATHS]) or "the field's full path"
+        yield f"Searchable “{name}” finds nothing in the latest messages. Write {proposal}."
 
 
 def _describe_unchecked(source: DeadLetterSource, old_masks: list[str], reason: str) -> str:

@@ -1,22 +1,25 @@
 """The six states that people see. The database and the API have twelve, which a note tells apart."""
 
-from collections import Counter
 from collections.abc import Mapping
+from functools import reduce
+from operator import or_
 
 from django.db.models import Q
 
 from registry.models import DeadLetter
-from registry.models.dead_letters.letters import IS_UNDECIDED
+from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY, IS_POSSIBLE_DUPLICATE
 
 State = DeadLetter.State
+ALL = "all"
+UNCLOSED = ("open", "duplicate", "retrying", "set_aside")
 RESULT_UNKNOWN = "sent, result unknown"
 MARKED_DONE = "marked as processed by hand"
 LABELS: Mapping[str, str] = {
     "open": "Open",
+    "duplicate": "Possible duplicate",
     "retrying": "Redriving",
     "set_aside": "Set aside",
     "done": "Done",
-    "failed_again": "Failed again",
     "discarded": "Discarded",
 }
 STATUSES: Mapping[str, tuple[str, str]] = {
@@ -28,8 +31,8 @@ STATUSES: Mapping[str, tuple[str, str]] = {
     State.PARKED: ("set_aside", ""),
     State.ARCHIVED: ("set_aside", ""),
     State.RESOLVED: ("done", "processed"),
-    State.PRESUMED_RESOLVED: ("done", "taken, not come back"),
-    State.RETURNED: ("failed_again", "a new message continues it"),
+    State.PRESUMED_RESOLVED: ("done", "didn't fail again"),
+    State.RETURNED: ("earlier_failure", ""),
     State.DISCARDED: ("discarded", ""),
     State.EXPIRED: ("discarded", "expired"),
 }
@@ -37,8 +40,20 @@ STATUSES: Mapping[str, tuple[str, str]] = {
 
 
 def describe(letter: DeadLetter) -> tuple[str, str]:
+    status, note = _describe_state(letter)
+    notes = [note]
+    if letter.twin_id and status != "duplicate":
+        notes.append("possible duplicate")
+    elif letter.redrive_count and status in ("open", "retrying", "set_aside"):
+        notes.insert(0, "failed twice" if letter.redrive_count == 1 else f"failed {letter.redrive_count + 1} times")
+    return status, ", ".join(filter(None, notes))
+
+
+def _describe_state(letter: DeadLetter) -> tuple[str, str]:
+    if letter.state == State.PARKED and letter.twin_id:
+        return "duplicate", ""
     if letter.state == State.PARKED and letter.is_undecided:
-        return "open", "held: reopen it to redrive"
+        return "open", "left out of redrives until you reopen it"
     if letter.state == State.UNCERTAIN and letter.is_result_unknown:
         return "open", RESULT_UNKNOWN
     if letter.state == State.PRESUMED_RESOLVED and letter.moved_by_id:
@@ -46,19 +61,21 @@ def describe(letter: DeadLetter) -> tuple[str, str]:
     return STATUSES[letter.state]
 
 
-def add_up(counts_by_state: Mapping[str, int]) -> Counter[str]:
-    held_count = counts_by_state.get("parked_by_registry", 0)
-    counts = Counter(open=held_count, set_aside=-held_count)
-    for state, (status, _) in STATUSES.items():
-        counts[status] += counts_by_state.get(state, 0)
-    return counts
-
-
-def build_condition(name: str) -> Q | None:
-    """Return the condition for a status, or for a state as the API names it. None if there is no such name."""
+def list_conditions(name: str) -> list[Q]:
+    """Split a status, or a state as the API names it, into parts that an index has in order. [] for other names."""
     if name == "open":
-        return IS_UNDECIDED
-    states = [state for state, (status, _) in STATUSES.items() if name in (status, state)]
+        return [Q(state=State.OPEN), Q(state=State.UNCERTAIN), IS_PARKED_BY_REGISTRY & Q(twin_id=None)]
+    if name == "duplicate":
+        return [IS_POSSIBLE_DUPLICATE]
     if name == "set_aside":
-        return Q(state__in=states, moved_by__isnull=False) | Q(state=State.ARCHIVED)
-    return Q(state__in=states) if states else None
+        return [Q(state=State.PARKED, moved_by__isnull=False), Q(state=State.ARCHIVED)]
+    if name == ALL:
+        return [~Q(state=State.RETURNED)]
+    if name == "failed_again":
+        # Released exports have this filter.
+        return [Q(state=State.RETURNED)]
+    return [Q(state=state) for state, (status, _) in STATUSES.items() if name in (status, state)]
+
+
+def build_condition(name: str) -> Q:
+    return reduce(or_, list_conditions(name), Q())

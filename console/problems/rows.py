@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator
 from typing import Any
 
+from django.template.defaultfilters import pluralize
 from django.urls import reverse
 
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
@@ -89,8 +90,11 @@ def describe_alerts(alerts: Iterable[Alert], outlived: Container[Alert] = ()) ->
 
 def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
     for source in sources:
-        is_cut = source.opened > waiting_sources.MAX_COUNT
-        count = f"More than {waiting_sources.MAX_COUNT:,}" if is_cut else f"{source.opened:,}"
+        counts = []
+        if source.opened or not source.duplicates:
+            counts.append(f"{_format_capped(source.opened)} open")
+        if source.duplicates:
+            counts.append(f"{_format_capped(source.duplicates)} possible duplicate{pluralize(source.duplicates)}")
         yield ActionRow(
             LATE,
             source.since,
@@ -98,7 +102,7 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
             "warning",
             f"Dead letters of {source.owner.name}",
             source.broker.environment.name,
-            f"{count} open in {source.place}",
+            f"{' and '.join(counts).capitalize()} in {source.place}",
             reverse("source", args=[source.pk]),
             "Investigate",
             integration_slug=source.integration.slug if source.integration else "",
@@ -106,10 +110,14 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
         )
 
 
+def _format_capped(count: int) -> str:
+    return f"more than {waiting_sources.MAX_COUNT:,}" if count > waiting_sources.MAX_COUNT else f"{count:,}"
+
+
 def describe_unread_sources(sources: Iterable[DeadLetterSource]) -> Iterator[ActionRow]:
     for source in sources:
         yield ActionRow(
-            LATE,
+            NOW if source.broker.environment.is_production else LATE,
             source.read_through_at,
             "last read",
             "error",

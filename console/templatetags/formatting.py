@@ -37,6 +37,8 @@ register.filter(rename_labels)
 register.filter("anchor", pointers.get_section)
 register.filter("invisible_characters", visible_text.describe_invisible)
 register.filter("section_title", labels.format_field)
+register.filter("redrive_title", redrive_progress.build_title)
+register.filter("own_differences", redrive_progress.list_own_differences)
 register.filter("shares", redrive_progress.draw_bar)
 
 # State: (color, shape)
@@ -79,7 +81,8 @@ _STATES = {
     "finished": ("is-good", "done"),
     "cancelled": ("is-out", "cross"),
     "retrying": ("is-warn", "dashed"),
-    "failed_again": ("is-out", "down"),
+    "earlier_failure": ("is-out", "down"),
+    "duplicate": ("is-warn", "warning"),
     "set_aside": ("is-out", "past"),
     "done": ("is-good", "done"),
     "discarded": ("is-out", "cross"),

@@ -8,14 +8,15 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import ledger, second_person
-from registry.dead_letters.content import payloads
+from registry.dead_letters import ledger, lineages, second_person
+from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives import results
 from registry.design.attached_files import compute_digest
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
     LetterNote,
+    LetterSearch,
     Payload,
     Person,
     RedriveItem,
@@ -56,6 +57,10 @@ def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pe
     permissions.require_letter_editor(by)
     keys = set(keys)
     locks.lock_owner(source)
+    duplicate_keys = set(source.letters.filter(pk__in=keys, twin_id__isnull=False).values_list("pk", flat=True))
+    if duplicate_keys and duplicate_keys == keys:
+        raise Conflict("A possible duplicate could be processed twice.", "Open it, and compare it with its twin.")
+    keys -= duplicate_keys
     was_sent = Q(state=State.PRESUMED_RESOLVED) | Q(is_result_unknown=True)
     sent_letters = DeadLetter.objects.filter(was_sent, source=source, pk__in=keys).order_by("pk")
     sent_keys = set(sent_letters.select_for_update(no_key=True).values_list("pk", flat=True))
@@ -64,8 +69,23 @@ def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pe
         raise Conflict("The content was deleted when its retention period ended.", "There is nothing to send again.")
     keys -= deleted_keys
     results.record_reopening(keys & sent_keys)
+    if sent_keys:
+        # These searches have skipped the messages that were done.
+        source.searches.filter(kind=LetterSearch.Kind.TERMS).delete()
     states = (*REOPENABLE, State.UNCERTAIN)
     return _move_letters(source, keys, states, State.OPEN, "letter.reopened", reason=reason, by=by)
+
+
+@transaction.atomic
+def accept_duplicate(letter: DeadLetter, *, is_confirmed: bool, by: Person) -> None:
+    """Open a possible duplicate, which a person takes for a real second message."""
+    permissions.require_letter_editor(by)
+    if not is_confirmed:
+        raise Conflict("A possible duplicate could be processed twice.", "Confirm that the consumer should get both.")
+    reason = f"Confirmed as a second message, and not a duplicate of message {letter.twin_id}."
+    states = (State.PARKED, State.ARCHIVED) if letter.twin_id else ()
+    _move_letters(letter.source, [letter.pk], states, State.OPEN, "letter.reopened", reason=reason, by=by)
+    DeadLetter.objects.filter(pk=letter.pk).update(twin_id=None)
 
 
 @transaction.atomic
@@ -97,7 +117,7 @@ def archive(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: P
 
 @transaction.atomic
 def discard(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person, batch_total: int = 0) -> int:
-    """Discard messages and permanently delete their content. Return how many were discarded.
+    """Discard messages and permanently delete the content of all their failures. Return how many were discarded.
 
     Where two users are needed, one archives the messages and another discards them. `batch_total` is the total number
     of messages if they are discarded in several batches.
@@ -116,7 +136,9 @@ def discard(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: P
             )
     count = _move_letters(source, keys, DISCARDABLE, State.DISCARDED, "letter.discarded", reason=reason, by=by)
     discarded_letters = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.DISCARDED)
-    payloads.delete(discarded_letters.values_list("pk", flat=True))
+    deleted_keys = [letter.pk for letter in discarded_letters] + lineages.list_abandoned_failures(discarded_letters)
+    payloads.delete(deleted_keys)
+    content_search.forget_content(source, deleted_keys)
     return count
 
 

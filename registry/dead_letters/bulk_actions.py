@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from django.db.models import Max, Q, QuerySet
 
 from registry.access import permissions
-from registry.dead_letters import actions, second_person
+from registry.dead_letters import actions, duplicates, second_person
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Conflict
@@ -103,7 +103,12 @@ def build_preview(source: DeadLetterSource, rows: DeadLetterQuerySet, action: st
     permissions.require_letter_editor(by)
     from_states = BULK_ACTIONS[action].takes
     rows = rows.order_by()
-    eligible = rows.of_state(*from_states)
+    is_eligible = Q(state__in=from_states)
+    if action == "discard":
+        is_eligible &= duplicates.build_discardable_condition()
+    elif action == "reopen":
+        is_eligible &= Q(twin_id=None)
+    eligible = rows.filter(is_eligible)
     eligible_count = _count_capped(eligible)
     second_because = (
         second_person.explain_for_discard(source, eligible_count, by=by)
@@ -121,8 +126,10 @@ def build_preview(source: DeadLetterSource, rows: DeadLetterQuerySet, action: st
         source=source,
         act=action,
         letters=letters,
-        states={state: state_count for state in from_states if (state_count := _count_capped(rows.of_state(state)))},
-        others=_count_capped(rows.exclude(state__in=from_states)),
+        states={
+            state: state_count for state in from_states if (state_count := _count_capped(eligible.of_state(state)))
+        },
+        others=_count_capped(rows.exclude(is_eligible).exclude(state=State.RETURNED)),
         eligible_count=eligible_count,
         count=count,
         second_because=second_because,

@@ -75,6 +75,30 @@ def remove(destination: SourceDestination, *, by: Person) -> None:
 
 
 @transaction.atomic
+def use_source_field(source: DeadLetterSource, topic: str, *, by: Person) -> None:
+    """Send bodies to this stream in the field that they are read from. It then counts as a new destination."""
+    source = sources.lock_source(source)
+    permissions.require_source_keeper(by, source.owner)
+    rules = list(source.destinations.filter(topic=topic))
+    is_own_topic = bool(topic) and topic == source.topic
+    if not BROKERS[source.broker.kind].has_free_kinds or not (rules or is_own_topic):
+        raise Conflict("This source has no such stream as a destination.", "Reload the page.")
+    for job in source.redrives.under_way():
+        if topic in job.topics:
+            raise Conflict(f"Redrive {job.pk} still uses this destination.", "Cancel it first.")
+    for rule in rules:
+        remove(rule, by=by)
+    if is_own_topic:
+        event_data = {"before": {"topic_kind": source.topic_kind}, "after": {"topic_kind": source.place_kind}}
+        source.topic_kind = source.place_kind
+        source.save(update_fields=("topic_kind",))
+        refreshing.compare_origins_again(source)
+        sources.record_event("source.changed", source, event_data, by=by)
+    for rule in rules:
+        add(source, **to_entry(rule) | {"topic_kind": source.place_kind}, by=by)
+
+
+@transaction.atomic
 def remove_alias(source: DeadLetterSource, origin: str, *, by: Person) -> None:
     """Stop sending the failures of this origin to the design's topic."""
     source = sources.lock_source(source)

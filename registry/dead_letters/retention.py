@@ -3,7 +3,7 @@
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import Exists, OuterRef, Q
 
 from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
@@ -39,4 +39,6 @@ def _build_closed_condition(cutoff: datetime) -> Q:
     as soon as someone parks or redrives it.
     """
     is_reopenable = Q(state__in=(*SET_ASIDE, State.PRESUMED_RESOLVED)) & ~IS_PARKED_BY_REGISTRY
-    return Q(state__in=FINAL) | (is_reopenable & Q(moved_at__lt=cutoff))
+    # The first body of a message that still waits can be sent again.
+    is_needed = Exists(DeadLetter.objects.filter(root=OuterRef("pk")).exclude(state__in=(*ENDED, State.ARCHIVED)))
+    return (Q(state__in=FINAL) & ~is_needed) | (is_reopenable & Q(moved_at__lt=cutoff))

@@ -5,7 +5,7 @@ from typing import Any
 from django.db.models import Exists, OuterRef
 
 from registry.models import DeadLetterSource, IndexedParty, Membership, Person, count_capped
-from registry.models.dead_letters.letters import select_open_since, select_undecided
+from registry.models.dead_letters.letters import select_duplicates, select_open_since, select_undecided
 from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
@@ -33,6 +33,7 @@ def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
     sources: Any = candidates.annotate(since=select_open_since(), is_mine=Exists(parties) | is_of_team)
     sources = sources.filter(since__isnull=False)
     sources = sources.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
+    sources = sources.annotate(duplicates=count_capped(select_duplicates(), up_to=MAX_COUNT))
     sources = sources.only(
         "place", "integration__name", "integration__slug", "team__name", "team__slug", "broker__environment__name"
     )

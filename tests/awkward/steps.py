@@ -29,7 +29,9 @@ KNOWN = {
 }
 EDITS_PER_REQUEST = 20
 CREATE = {"create": "1"}
-NOT_KEPT = re.compile(r"/account/security|/withheld|/retire|/discard|/withdraw|/submit|version>$|/people/\d|/letters/")
+NOT_KEPT = re.compile(
+    r"/account/security|/withheld|/retire|/discard|/withdraw|/submit|version>$|/people/\d|/letters/|source>/$"
+)
 """These would hide what other inputs write, or leave them nothing to change."""
 
 

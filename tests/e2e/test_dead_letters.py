@@ -56,7 +56,7 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     expect(page.get_by_role("heading", level=1)).to_have_text("Redrive 1 message")
     expect(page.get_by_text("payment-workers gets 1 message again")).to_be_visible()
     page.get_by_role("button", name="Redrive").dblclick()
-    expect(page.get_by_text("Collecting messages")).to_be_visible()
+    expect(page.get_by_text("Starting")).to_be_visible()
     job = RedriveJob.objects.get()
     sending.advance(job.pk)
     page.evaluate("document.activeElement.blur()")
@@ -78,7 +78,7 @@ def test_the_plan_follows_the_typed_limit(
         page.get_by_label("Only the oldest").fill(limit)
         expect(page.get_by_role("heading", level=1)).to_have_text(f"Redrive {count} messages")
     page.get_by_role("button", name="Redrive").click()
-    expect(page.get_by_text("Collecting messages")).to_be_visible()
+    expect(page.get_by_text("Starting")).to_be_visible()
     assert RedriveJob.objects.get().selector["limit"] == 2
 
 
@@ -153,7 +153,10 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "destinations": reverse("source-destinations", args=[source.pk]),
         "conventions": reverse("source-conventions", args=[source.pk]),
         "queues": reverse("broker-queues", args=[source.broker_id]),
-        "letters": reverse("letters", args=[source.pk]),
+        "no-matches": reverse("source", args=[source.pk], query={"search": "no such order"}),
+        "duplicates": reverse("source", args=[source.pk], query={"state": "duplicate"}),
+        "duplicate": reverse("letter", args=[letters.create_letter(source, state="parked", twin_id=plain.pk).pk]),
+        "search": reverse("dead-letters-search"),
         "all": reverse("letters-all", args=[source.pk]),
         "all-discard": reverse("letters-all", args=[source.pk], query={"act": "discard"}),
         "letter": reverse("letter", args=[unprocessable.pk]),
@@ -231,7 +234,7 @@ def test_letters_are_selected_by_checkbox_and_keyboard(
         letters.create_letter(source)
     page = context.new_page()
     sign_in(page, live_server.url, ops)
-    page.goto(live_server.url + reverse("letters", args=[source.pk]))
+    page.goto(live_server.url + reverse("source", args=[source.pk]))
     counter, select_all = page.locator("[data-count]"), page.get_by_label("Select all on this page")
     select_all.check()
     expect(counter).to_have_text("3 chosen")

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 
-from django.db.models import Q
+from django.db.models import Min, Q
 from django.db.models.functions import Coalesce
 
 from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
@@ -119,8 +119,8 @@ def _find_returned_batches(
     }
 
 
-def find_possible_repeats(source: DeadLetterSource, messages: Sequence[BrokerMessage]) -> set[int]:
-    """Return the positions of redelivered messages without an ID that equal a stored one.
+def find_possible_repeats(source: DeadLetterSource, messages: Sequence[BrokerMessage]) -> dict[int, int]:
+    """Map the positions of redelivered messages without an ID to the first stored message that they equal.
 
     A broker that restarts can forget even an acknowledgement that it has received, so all stored messages count.
     """
@@ -130,8 +130,8 @@ def find_possible_repeats(source: DeadLetterSource, messages: Sequence[BrokerMes
         if message.is_redelivered and not message.message_id
     }
     twins = DeadLetter.objects.filter(source=source, mark__in=marks.values()).exclude(mark="")
-    stored_marks = set(twins.order_by().values_list("mark", flat=True).distinct())
-    return {position for position, mark in marks.items() if mark in stored_marks}
+    twin_by_mark = dict(twins.order_by().values_list("mark").annotate(Min("pk")))
+    return {position: twin_by_mark[mark] for position, mark in marks.items() if mark in twin_by_mark}
 
 
 def select_unsettled(source: DeadLetterSource) -> DeadLetterQuerySet:

@@ -126,7 +126,8 @@ def _build_letters(
     collected = list(zip(letters, messages, strict=True))
     if attempts or source.redrives.exists():
         _link_second_failures(lease, collected, attempts, at)
-    for position in find_possible_repeats(source, messages):
+    for position, twin_id in find_possible_repeats(source, messages).items():
+        letters[position].twin_id = twin_id
         letters[position].state = State.PARKED
         letters[position].why = POSSIBLE_REPEAT
     return collected
@@ -151,6 +152,8 @@ def _link_second_failures(
             _set_lineage(letter, returns.record_unchanged_return(attempt, at))
         else:
             _set_lineage(letter, returns.record_return_of(source, attempt, at))
+    if any(second_failures.may_be_unrecognized(letter, message) for letter, message in unlinked):
+        DeadLetterSource.objects.filter(pk=source.pk).update(unrecognized_at=at)
 
 
 def _record_return(
@@ -166,6 +169,8 @@ def _record_return(
 def _set_lineage(letter: DeadLetter, lineage: returns.Lineage) -> None:
     letter.parent = lineage.parent
     letter.root = lineage.root
+    letter.twin_id = lineage.twin_id
+    letter.assignee_id = lineage.parent.assignee_id if lineage.parent else None
     letter.redrive_count = lineage.redrive_count
     letter.why = truncate(lineage.parked_reason or lineage.ignored_reason, 500)
     if lineage.parked_reason:

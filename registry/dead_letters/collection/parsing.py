@@ -27,6 +27,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_effective_topics
 from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services.validation import truncate
 from registry.support.sealing import SourceCipher
 
@@ -36,7 +37,6 @@ MAX_ID_LENGTH = 500
 MAX_KEY_LENGTH = 300
 MAX_FACT_LENGTH = 300
 MAX_ATTEMPTS = 2**31 - 1
-GENERATED_ID = "reg:"
 ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
 TIME_COPYING_FAMILIES = frozenset({"Kafka Connect", "Kafka Streams"})
@@ -66,7 +66,10 @@ class TopicDesign:
         return design
 
     def decode(self, message: BrokerMessage | PlainPayload) -> DecodedPayload:
-        return decoding.decode(PlainPayload(message.body, message.headers, message.key), self.writer_schemas)
+        payload = PlainPayload(message.body, message.headers, message.key)
+        if isinstance(self.writer_schemas, SourceSchemas):
+            return self.writer_schemas.decode(payload)
+        return decoding.decode(payload, self.writer_schemas)
 
     @classmethod
     def from_record(cls, record: DesignRecord | None, topic: str, *, masked: Iterable[str] = ()) -> Self:

@@ -19,6 +19,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
 from registry.models import Broker, DeadLetter, DeadLetterGroup, DeadLetterSource, LetterSearch, MessageSchema, Payload
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services.validation import truncate
 from registry.support.sealing import DecryptionError, SourceCipher
 
@@ -112,7 +113,7 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
         if original and payload:
             columns = _compute_columns(letter, original, payload, design, mask)
             wire_id = payloads.decrypt_wire_id(letter, cipher=cipher)
-            if wire_id.startswith(parsing.GENERATED_ID) and letter.pk not in sent_ids and not letter.parent_id:
+            if wire_id.startswith(GENERATED_ID) and letter.pk not in sent_ids and not letter.parent_id:
                 wire_id = truncate(conventions.read_id(source, payload), parsing.MAX_ID_LENGTH) or wire_id
             columns |= parsing.hide_id(source, wire_id, mask)
         else:

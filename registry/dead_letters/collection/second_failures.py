@@ -51,6 +51,14 @@ def match_attempts(
             results.record_doubt(RedriveItem.objects.filter(attempts=number, job__source=source), CHANGED_RETURN)
 
 
+def may_be_unrecognized(letter: DeadLetter, message: BrokerMessage) -> bool:
+    """Whether a new message could be a redriven one: it has no lasting ID, and may have lost its headers."""
+    is_id_assigned = BROKERS[letter.source.broker.kind].assigns_message_ids and letter.wire_id == message.message_id
+    if letter.parent or (letter.own_id and not is_id_assigned):
+        return False
+    return not envelopes.is_as_consumed(message.headers)
+
+
 def _hash_bodies(
     source: DeadLetterSource, design: TopicDesign, message: BrokerMessage, cipher: SourceCipher
 ) -> set[str]:

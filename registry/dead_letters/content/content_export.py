@@ -9,7 +9,7 @@ from django.db.models import Count, Max, QuerySet
 
 from registry.access import permissions
 from registry.dead_letters import actions
-from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person
@@ -55,7 +55,7 @@ def _add_contents(source: DeadLetterSource, rows: Iterable[Row]) -> Iterator[Row
             if payload is None:
                 yield row | _serialize(MaskedPayload("", "gone"), None)
                 continue
-            content = masking.mask_payload(schemas.decode(payload), source.masked)
+            content = schemas.mask_as_stored(payload)
             yield row | _serialize(content, None if source.masked else payload.body)
 
 

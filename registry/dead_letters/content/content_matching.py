@@ -25,6 +25,12 @@ class ContentMatcher:
         self.path = tuple(self.field.split("."))
         self.plain_part = max(_ESCAPED_OR_REFORMATTED.split(self.value), key=len)
 
+    def examine(self, column_text: str, payload: DecodedPayload | None) -> bool | None:
+        """Return whether the message matches, or None if its body would be needed and can't be read."""
+        if self.text in column_text.casefold() or (payload and self.matches(payload)):
+            return True
+        return False if payload and self.can_read(payload) else None
+
     def matches(self, payload: DecodedPayload) -> bool:
         if not self._may_match(payload):
             return False

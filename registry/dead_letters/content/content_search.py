@@ -4,18 +4,23 @@ A search starts in the request. If that takes more than a moment, the worker con
 """
 
 import time
+from collections.abc import Collection
+from contextlib import suppress
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import Count, Max
+from django.db.models import Count, Max, QuerySet
+from django.db.models.expressions import RawSQL
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.dead_letters import retention
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.dead_letters.content.term_matching import TermMatcher
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
 from registry.services.background import queues
@@ -27,23 +32,33 @@ BATCH = 500
 FIRST_RUN_S = 0.5
 WORKER_RUN_S = 10
 MAX_MATCHES = 10_000
+MAX_TERM_MATCHES = 100_000
+"""As many as one redrive sends."""
 MAX_RUNNING = 10
 """The maximum number of running searches in one source. Another one stops the oldest."""
 RETENTION = timedelta(days=1)
 COLUMNS = ("error_class", "reason", "message", "wire_id", "ordering_key")
 """What is searched besides the payload. These columns contain no masked values, and outlive the payload."""
 State = LetterSearch.State
+Kind = LetterSearch.Kind
+SKIPPED_STATES: dict[str, tuple[str, ...]] = {
+    Kind.TEXT: (),
+    Kind.TERMS: retention.ENDED,
+    Kind.ALL_TERMS: (DeadLetter.State.RETURNED,),
+}
 
 
-def find_or_start(source: DeadLetterSource, text: str) -> LetterSearch:
+def find_or_start(source: DeadLetterSource, text: str, kind: str = Kind.TEXT) -> LetterSearch:
     """Return the search for a text. One that was done continues with the messages collected since. Raises Invalid."""
     try:
         cipher = SourceCipher(source.sealed_key)
     except DecryptionError as error:
         raise Invalid([Problem("body", "can't be searched", str(error))]) from None
+    _build_matcher(source, text, kind)  # Refuses a text that it doesn't understand, before that is stored.
+    digest = cipher.digest(text if kind == Kind.TEXT else f"{kind}\n{text}")
     now = timezone.now()
     defaults = {"sealed_text": cipher.close(text.encode(), "search"), "created_at": now, "advanced_at": now}
-    search, _ = LetterSearch.objects.get_or_create(source=source, digest=cipher.digest(text), defaults=defaults)
+    search, _ = LetterSearch.objects.get_or_create(source=source, digest=digest, kind=kind, defaults=defaults)
     if search.state != State.DONE or not _include_new_messages(search):
         return search
     deadline = time.monotonic() + FIRST_RUN_S
@@ -76,13 +91,41 @@ def continue_searches() -> None:
             return
 
 
+def select_matches(search: LetterSearch) -> RawSQL:
+    """Select the keys of the matches as one parameter, because there may be very many."""
+    return RawSQL("SELECT unnest(%s::bigint[])", ["{" + ",".join(map(str, search.matches)) + "}"])
+
+
+def forget_content(source: DeadLetterSource, keys: Collection[int]) -> None:
+    """Let no search find these messages by their content, which was deleted. Call it in that transaction."""
+    for search in source.searches.select_for_update().order_by("pk"):
+        matched_keys = set(keys).intersection(search.matches)
+        if not matched_keys:
+            continue
+        search.matches = [key for key in search.matches if key not in matched_keys]
+        search.examined -= len(matched_keys)
+        with suppress(DecryptionError):
+            _examine(search, list(DeadLetter.objects.filter(pk__in=matched_keys)))
+        search.save()
+
+
+def _build_matcher(source: DeadLetterSource, text: str, kind: str) -> ContentMatcher | TermMatcher:
+    matcher_class = ContentMatcher if kind == Kind.TEXT else TermMatcher
+    return matcher_class(text, Mask(source.masked))
+
+
+def _select_searched(search: LetterSearch) -> QuerySet[DeadLetter]:
+    letters = DeadLetter.objects.filter(source=search.source_id)
+    return letters.of_state(*(state for state in DeadLetter.State if state not in SKIPPED_STATES[search.kind]))
+
+
 def prune(at: datetime) -> None:
     LetterSearch.objects.filter(advanced_at__lt=at - RETENTION).delete()
 
 
 def _include_new_messages(search: LetterSearch) -> bool:
     """The messages of a source are numbered in the order of their commits, so no later one has a lower ID."""
-    new_letters = DeadLetter.objects.filter(source=search.source_id, pk__gt=search.newest_id)
+    new_letters = _select_searched(search).filter(pk__gt=search.newest_id)
     totals = new_letters.aggregate(count=Count("pk"), newest=Max("pk"))
     if not totals["count"]:
         return False
@@ -94,6 +137,7 @@ def _include_new_messages(search: LetterSearch) -> bool:
         remaining=totals["count"],
     )
     search.state, search.remaining = State.RUNNING, totals["count"]
+    search.after_id = search.newest_id
     return True
 
 
@@ -110,7 +154,7 @@ def _advance(key: int) -> LetterSearch | None:
     search = rows.filter(pk=key, state=State.RUNNING).first()
     if search is None:
         return None
-    unread = DeadLetter.objects.filter(source=search.source_id, pk__gt=search.after_id, pk__lt=search.before_id)
+    unread = _select_searched(search).filter(pk__gt=search.after_id, pk__lt=search.before_id)
     letters = refreshing.limit_size(list(unread.order_by("-pk").only("size", *COLUMNS)[:BATCH]))
     try:
         _examine(search, letters)
@@ -120,7 +164,7 @@ def _advance(key: int) -> LetterSearch | None:
     search.before_id = letters[-1].pk if letters else search.after_id
     if not letters or not search.remaining:
         search.state, search.remaining = State.DONE, 0
-    elif len(search.matches) >= MAX_MATCHES:
+    elif len(search.matches) >= (MAX_MATCHES if search.kind == Kind.TEXT else MAX_TERM_MATCHES):
         search.state = State.FULL
     search.advanced_at = timezone.now()
     search.save()
@@ -130,16 +174,16 @@ def _advance(key: int) -> LetterSearch | None:
 def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
     cipher = SourceCipher(search.source.sealed_key)
     schemas = SourceSchemas(search.source)
-    matcher = ContentMatcher(cipher.open(search.sealed_text, "search").decode(), Mask(search.source.masked))
+    matcher = _build_matcher(search.source, cipher.open(search.sealed_text, "search").decode(), search.kind)
     stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])
     for letter in letters:
         plain_payload = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
         payload = schemas.decode(plain_payload) if plain_payload else None
         column_text = "\n".join(getattr(letter, name) for name in COLUMNS)
-        if matcher.text in column_text.casefold() or (payload and matcher.matches(payload)):
+        is_match = matcher.examine(column_text, payload)
+        if is_match:
             search.matches.append(letter.pk)
-            search.examined += 1
-        elif payload and matcher.can_read(payload):
-            search.examined += 1
-        else:
+        if is_match is None and (payload or search.kind == Kind.TEXT):
             search.unreadable += 1
+        else:
+            search.examined += 1

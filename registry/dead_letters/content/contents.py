@@ -8,10 +8,10 @@ from django.db.models import prefetch_related_objects
 
 from registry.access import permissions
 from registry.brokers import OutgoingMessage
-from registry.brokers.base import AMQP_TYPES
+from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS
 from registry.dead_letters import failure_headers
 from registry.dead_letters.actions import record_letter_event
-from registry.dead_letters.collection import parsing, refreshing
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import conventions, flat_entries, masking, payloads, suggestions
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
@@ -22,6 +22,7 @@ from registry.dead_letters.origins import Origin
 from registry.dead_letters.redrives import messages
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Person
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.models.dead_letters.sources import CONVENTIONS
 from registry.services.validation import clean_remark, normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
@@ -80,7 +81,7 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     index %= len(latest)
     letter, payload = latest[index], samples[index]
     content = conventions.mask_with_failure(source, payload)
-    own_id = conventions.read_id(source, payload) if letter.wire_id.startswith(parsing.GENERATED_ID) else ""
+    own_id = conventions.read_id(source, payload) if letter.wire_id.startswith(GENERATED_ID) else ""
     message_id = content.values.redact(own_id) or letter.wire_id
     sent_names = [name for name, _ in failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers)]
     unmatched = [name for name in names if name and name.lower() not in matched]
@@ -109,6 +110,9 @@ def mask_outgoing(source: DeadLetterSource, stored: PlainPayload, message: Outgo
     headers = tuple((name, value) for name, value in message.headers if name != AMQP_TYPES)
     payload = schemas.decode(PlainPayload(message.body, headers, message.key))
     content = masking.mask_payload(payload, mask.bind(schemas.decode(stored)))
+    content = replace(content, headers=tuple(header for header in content.headers if header.name != REDIS_FIELDS))
+    if not mask and content.form == "json":
+        content = replace(content, body=payload.body.decode(errors="replace")[: masking.MAX_SHOWN_LENGTH])
     if content.key or not message.key:
         return content
     return replace(content, key=HIDDEN if mask else masking.format_header_value(message.key))
@@ -124,6 +128,15 @@ def get_masked_content(letter: DeadLetter, *, by: Person) -> MaskedPayload:
     permissions.require_message_reader(by, letter)
     try:
         return conventions.mask_with_failure(letter.source, decode(letter))
+    except Conflict as error:
+        return MaskedPayload(error.message, "gone")
+
+
+def get_stored_content(letter: DeadLetter, *, by: Person) -> MaskedPayload:
+    """Return the masked content in the shape that the API promises."""
+    permissions.require_message_reader(by, letter)
+    try:
+        return SourceSchemas(letter.source).mask_as_stored(payloads.decrypt(letter))
     except Conflict as error:
         return MaskedPayload(error.message, "gone")
 

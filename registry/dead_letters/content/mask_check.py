@@ -27,6 +27,8 @@ def _matches(mask: Mask, headers: set[str], paths: set[Path]) -> bool:
 
 def _iter_message_paths(sample: DecodedPayload) -> Iterator[Path]:
     yield from _iter_paths(conventions.parse_fields(sample.body))
+    if sample.packed:
+        yield from _iter_paths({"payload": conventions.parse_fields(sample.body), "metadata": dict(sample.headers)})
     if sample.key_json:
         yield from _iter_paths(conventions.parse_fields(sample.key_json))
     for _, value in sample.headers:

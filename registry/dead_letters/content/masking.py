@@ -98,6 +98,19 @@ class Mask:
         """Return a mask that also hides the masked values of these payloads wherever else they occur."""
         if not self:
             return self
+        if any(isinstance(payload, DecodedPayload) and payload.packed for payload in payloads):
+            return self._add_unpacked_names()._bind_values(payloads)
+        return self._bind_values(payloads)
+
+    def _add_unpacked_names(self) -> Self:
+        """A mask such as payload.email names a field by its place in Watermill's entry."""
+        inner_paths = {path[1:] for path in self.paths if path[0] in ("payload", "metadata") and path[1:]}
+        mask = copy(self)
+        mask.paths |= inner_paths
+        mask.headers |= {".".join(path) for path in inner_paths}
+        return mask
+
+    def _bind_values(self, payloads: Sequence[PlainPayload]) -> Self:
         values = set(self.copies.values)
         possible_values = set(self.values.values)
         for payload in payloads:

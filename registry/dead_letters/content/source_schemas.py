@@ -1,10 +1,12 @@
 """The schemas with which the messages of a source are decoded. Reading never waits for a schema registry."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import cached_property
 
 from registry.dead_letters import decoding
-from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content import watermill_entries
+from registry.dead_letters.content.masking import Mask, MaskedPayload, mask_payload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload, MissingSchema, WriterSchema
 from registry.dead_letters.designs import get_served_design
@@ -26,7 +28,25 @@ class SourceSchemas:
         """The IDs that messages named, and that nobody has asked the schema registry for."""
 
     def decode(self, payload: PlainPayload) -> DecodedPayload:
+        if message := self.unpack(payload):
+            return replace(decoding.decode(message, self), packed=payload)
         return decoding.decode(payload, self)
+
+    def unpack(self, payload: PlainPayload) -> PlainPayload | None:
+        """Open an entry of Watermill, unless the source masks one of its fields whole, or maps it as an envelope."""
+        message = watermill_entries.unpack(self.source, payload)
+        if message is None or self.source.original_message_field:
+            return None
+        mask = Mask(self.source.masked)
+        hides_payload = mask.covers(watermill_entries.PAYLOAD) and watermill_entries.is_flat(self.source, payload)
+        return None if hides_payload or mask.covers(watermill_entries.METADATA) else message
+
+    def mask_as_stored(self, payload: PlainPayload) -> MaskedPayload:
+        """Return the content for programs, which get an entry of Watermill in the form that Redis had it."""
+        decoded = self.decode(payload)
+        if decoded.packed is None:
+            return mask_payload(decoded, self.source.masked)
+        return mask_payload(decoding.decode(payload, self), Mask(self.source.masked).bind(decoded))
 
     def find_registered(self, schema_id: str) -> WriterSchema | None:
         if not self.source.broker.schema_registry_url:

@@ -34,6 +34,8 @@ class DecodedPayload(PlainPayload):
     awaits_schema: bool = False
     key_json: bytes = b""
     """The key as JSON, if it was written with a schema."""
+    packed: PlainPayload | None = field(default=None, compare=False)
+    """The stored entry of Watermill from which the body and the headers were unpacked."""
 
     @property
     def encodings(self) -> str:

@@ -14,7 +14,7 @@ from registry.brokers import BrokerMessage, Headers
 from registry.dead_letters import actions
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.parsing import TopicDesign
-from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content import masking, payloads, watermill_entries
 from registry.dead_letters.content.masking import Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -24,9 +24,8 @@ from registry.dead_letters.edits.edit_diff import EditDiff
 from registry.dead_letters.edits.validation import HeaderField
 from registry.design.attached_files import compute_digest
 from registry.design.record.findings import Problem
-from registry.models import DeadLetter, PayloadEdit, Person
+from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, Invalid
 
@@ -132,7 +131,7 @@ def edit(
     if (after, wire_id) == (current_payload.opened, current_payload.wire_id):
         raise Conflict("No changes.", "Make a change, or redrive the message as it is.")
     after = validation.set_event_id(after, wire_id) if is_new_event else after
-    encoded_body = base_payload.encoded_body if after.body == before.body else _encode_body(after)
+    encoded = _encode(letter.source, base_payload, after)
     payload_edit = PayloadEdit.objects.create(
         letter=locked_letter,
         by=by,
@@ -140,25 +139,53 @@ def edit(
         reason=reason,
         wire_id=wire_id,
         schema_problem=parsing.find_schema_problem(
-            BrokerMessage("", encoded_body, after.headers), TopicDesign.load(letter.source)
+            BrokerMessage("", encoded.body, encoded.headers), TopicDesign.load(letter.source)
         ),
         summary=truncate(edit_diff.compare(base_payload.original, after, mask.names).summary, 300),
-        **payloads.encrypt_edit(locked_letter, encoded_body, after.headers),
+        **payloads.encrypt_edit(locked_letter, encoded.body, encoded.headers),
     )
+    _record_edit(payload_edit, base_payload, after, base=base, is_new_event=is_new_event)
+    return payload_edit
+
+
+@transaction.atomic
+def restore_first(letter: DeadLetter, *, by: Person) -> PayloadEdit:
+    """Have a redrive send the message as it was when it first failed. That is an edit, with the same approvals."""
+    permissions.require_letter_editor(by)
+    locks.lock_owner(letter.source)
+    letter = DeadLetter.objects.select_for_update(no_key=True).get(pk=letter.pk)
+    require_editable(letter)
+    first_letter = letter.root or letter
+    first = payloads.decrypt(first_letter)
+    current = _load_base(letter, ORIGINAL)
+    restored = SourceSchemas(letter.source).decode(first)
+    payload_edit = PayloadEdit.objects.create(
+        letter=letter,
+        by=by,
+        at=timezone.now(),
+        reason="Restored as it was when it first failed.",
+        wire_id=payloads.decrypt_wire_id(first_letter),
+        schema_problem=first_letter.schema_problem,
+        summary=truncate(edit_diff.compare(current.original, restored, letter.source.masked).summary, 300),
+        **payloads.encrypt_edit(letter, first.body, first.headers),
+    )
+    _record_edit(payload_edit, current, restored, base=ORIGINAL, is_new_event=False)
+    return payload_edit
+
+
+def _record_edit(
+    payload_edit: PayloadEdit, before: "BasePayload", after: PlainPayload, *, base: int, is_new_event: bool
+) -> None:
     event_data = {
-        "letter": locked_letter.pk,
+        "letter": payload_edit.letter_id,
         "edit": payload_edit.pk,
         "base": base or None,
-        "reason": reason,
+        "reason": payload_edit.reason,
         "is_new_event": is_new_event,
-        "sha256": {"before": compute_digest(base_payload.encoded_body), "after": payload_edit.sha256},
-        "headers": _list_changed_headers(before.headers, after.headers),
+        "sha256": {"before": compute_digest(before.encoded_body), "after": payload_edit.sha256},
+        "headers": _list_changed_headers(before.opened.headers, after.headers),
     }
-    subject = f"{actions.format_subject(locked_letter.source)}/letter/{locked_letter.pk}"
-    events.record(
-        "letter.edited", by=by, integration=locked_letter.source.integration, subject=subject, data=event_data
-    )
-    return payload_edit
+    actions.record_letter_event(payload_edit.letter, "letter.edited", event_data, by=payload_edit.by)
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,6 +221,17 @@ def _load_base(letter: DeadLetter, base: int) -> BasePayload:
     base_edit.letter = letter
     edited = payloads.decrypt_edit(base_edit, original=original)
     return BasePayload(schemas.decode(edited), base_edit.wire_id, decoded_original, edited.body)
+
+
+def _encode(source: DeadLetterSource, base: BasePayload, edited: DecodedPayload) -> PlainPayload:
+    """Return the edit in the form in which its base is stored. An unchanged body keeps its bytes."""
+    packed = base.opened.packed
+    unpacked = watermill_entries.unpack(source, packed) if packed else None
+    body = unpacked.body if unpacked else base.encoded_body
+    if edited.body != base.opened.body:
+        body = _encode_body(edited)
+    message = PlainPayload(body, edited.headers)
+    return watermill_entries.pack(source, packed, message) if packed else message
 
 
 def _encode_body(payload: DecodedPayload) -> bytes:

@@ -9,7 +9,7 @@ from django.db import IntegrityError, transaction
 from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
-from registry.brokers import ELSEWHERE, OutgoingMessage, get_header
+from registry.brokers import OutgoingMessage
 from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.envelopes import UnsendableEnvelope
@@ -298,13 +298,7 @@ def _decrypt_content(item: RedriveItem, cipher: SourceCipher, schemas: SourceSch
         raise Conflict(targets.explain_skipped(source, conflict, ""), "")
     if topic not in job.topics:
         raise Conflict(targets.explain_skipped(source, "", topic), "")
-    if item.edit is not None:
-        item.edit.letter = item.letter
-        payload, wire_id = payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id
-    elif reason := get_header(original.headers, ELSEWHERE):
-        raise Conflict("The message itself was not collected.", reason)
-    else:
-        payload, wire_id = original, payloads.decrypt_wire_id(item.letter, cipher=cipher)
+    payload, wire_id = messages.choose_content(item.letter, original, item.edit, cipher)
     payload = messages.open_envelope(payload, schemas, sends_envelopes=job.sends_envelopes)
     return Content(payload, wire_id, origin, topic, messages.hash_body(source, payload.body, cipher))
 

@@ -238,6 +238,24 @@ def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
 
 
 @transaction.atomic
+def send_rest(job: RedriveJob, *, by: Person) -> RedriveJob:
+    """Continue a paused redrive without trial batches, and without pausing for failures, which are open again."""
+    locked_job = _lock_for_control(job, by)
+    if is_bound_by_approval(locked_job, by):
+        raise NotAllowed(
+            "This redrive needs a second person, and so does sending the rest without pauses.",
+            "Ask someone else who is on call.",
+        )
+    _set_state(locked_job, locked_job.state, stop_percent=100, wave=len(WAVES))
+    return resume(locked_job, by=by, note="Send the rest, and keep what fails.")
+
+
+def is_bound_by_approval(job: RedriveJob, person: Person) -> bool:
+    """Whoever needed a second person can't loosen what that person has approved."""
+    return job.needs_second and person.pk == job.requested_by_id
+
+
+@transaction.atomic
 def change_rate(job: RedriveJob, rate_per_minute: int, *, by: Person) -> RedriveJob:
     locked_job = _lock_for_control(job, by)
     _require_state(locked_job, *MOVING, State.PAUSED)
@@ -246,7 +264,7 @@ def change_rate(job: RedriveJob, rate_per_minute: int, *, by: Person) -> Redrive
     _check_rate(validator, min(limits, default=MAX_RATE), rate_per_minute)
     validator.raise_if_invalid()
     approved_rate = max(locked_job.rate_per_minute, locked_job.plan.get("rate_per_minute", 0))
-    if locked_job.needs_second and by.pk == locked_job.requested_by_id and rate_per_minute > approved_rate:
+    if is_bound_by_approval(locked_job, by) and rate_per_minute > approved_rate:
         raise NotAllowed(
             f"This redrive needs a second person, and so does a rate above {approved_rate:,} a minute.",
             "Ask someone else who is on call to raise it.",
@@ -364,7 +382,7 @@ def _require_same_request(
 def _strip_relative_times(selector_data: Mapping[str, Any]) -> dict[str, Any]:
     """Remove the times computed from a relative age, so that the same request a minute later is recognized."""
     time_keys = ("since", "until") if "age" in selector_data else ()
-    return {name: value for name, value in selector_data.items() if name not in time_keys}
+    return {name: value for name, value in selector_data.items() if name not in (*time_keys, "shown_at")}
 
 
 def get_max_rate(plans: Iterable[Plan]) -> int:

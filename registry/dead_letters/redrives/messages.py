@@ -8,9 +8,9 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 
-from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage, get_header
+from registry.brokers import ATTEMPT, BROKERS, ELSEWHERE, Headers, OutgoingMessage, get_header
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, envelopes, flat_entries
+from registry.dead_letters.content import conventions, envelopes, flat_entries, payloads, watermill_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.content.usual_names import FAILURE_MEANINGS, find_meaning
@@ -18,8 +18,9 @@ from registry.dead_letters.failure_headers.base import clean_text, parse_count
 from registry.dead_letters.failure_headers.hops import count_expiries, read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination, send_to
 from registry.dead_letters.redrives import skipped_envelopes
-from registry.models import DeadLetterSource, RedriveAttempt
+from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, RedriveAttempt
 from registry.support import exact_json
+from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
 
 ROOT = "x-registry-root"
@@ -67,7 +68,7 @@ def _add_partition(source: DeadLetterSource, payload: PlainPayload, origin: Orig
 
 
 def _read_failure_headers(source: DeadLetterSource, payload: PlainPayload) -> Headers:
-    headers = payload.headers
+    headers = (SourceSchemas(source).unpack(payload) or payload).headers
     if source.origin_header or source.consumer_header:
         headers = conventions.add_fields(source, SourceSchemas(source).decode(payload))
     with suppress(ValueError, RecursionError):
@@ -156,15 +157,43 @@ def _parse_fraction(digits: str) -> float:
 def _write_without_failure(source: DeadLetterSource, fields: object) -> str:
     if isinstance(fields, dict):
         own_names = {path.partition(".")[0] for path in source.unsent_headers}
+        if watermill_entries.ID in fields:
+            # Go writes the metadata in varying order.
+            own_names.add(watermill_entries.METADATA)
         names = [name for name in fields.keys() - own_names if find_meaning(name) not in FAILURE_MEANINGS]
         fields = {name: fields[name] for name in names or fields}
     return json.dumps(fields, sort_keys=True)
 
 
-def build_original(source: DeadLetterSource, payload: PlainPayload, origin: Origin) -> OutgoingMessage:
+def _strip_metadata(source: DeadLetterSource, payload: PlainPayload) -> PlainPayload:
+    """Remove the failure headers inside an entry of Watermill."""
+    message = watermill_entries.unpack(source, payload)
+    if message is None:
+        return payload
+    headers = failure_headers.strip(message.headers, source.broker.kind, source.unsent_headers)
+    if headers == message.headers:
+        return payload
+    return watermill_entries.pack(source, payload, replace(message, headers=headers))
+
+
+def choose_content(
+    letter: DeadLetter, original: PlainPayload, edit: PayloadEdit | None, cipher: SourceCipher
+) -> tuple[PlainPayload, str]:
+    """Return the edit or else the original, with the ID that it is sent with. Raises Conflict."""
+    if edit is not None:
+        edit.letter = letter
+        return payloads.decrypt_edit(edit, original=original), edit.wire_id
+    if reason := get_header(original.headers, ELSEWHERE):
+        raise Conflict("The message itself was not collected.", reason)
+    return original, payloads.decrypt_wire_id(letter, cipher=cipher)
+
+
+def build_original(
+    source: DeadLetterSource, payload: PlainPayload, origin: Origin, wire_id: str = ""
+) -> OutgoingMessage:
     """Build the message as it was before it failed."""
     keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
-    payload = reset_retries(payload)
+    payload = _strip_metadata(source, reset_retries(payload))
     routing_key = origin.routing_key
     if routing_key is None and payload.key and BROKERS[source.broker.kind].has_routing_keys:
         routing_key = payload.key.decode(errors="replace")
@@ -172,6 +201,7 @@ def build_original(source: DeadLetterSource, payload: PlainPayload, origin: Orig
         payload.body,
         failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers),
         payload.key,
+        message_id=wire_id,
         routing_key=routing_key,
         partition=origin.partition if keeps_partition else None,
         partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
@@ -192,11 +222,10 @@ def build_outgoing(
         (ROOT, str(letter.root_id or letter.pk)),
         (NUMBER, str(letter.redrive_count + deliveries + 1)),
     )
-    original = build_original(source, payload, origin)
+    original = build_original(source, payload, origin, attempt.wire_id)
     return replace(
         original,
         headers=(*original.headers, *registry_headers),
-        message_id=attempt.wire_id,
         # A broker that removes duplicates must not take a reopened message for its earlier delivery.
         deduplication_id=f"{letter.pk}.{deliveries}" if deliveries else str(letter.pk),
     )

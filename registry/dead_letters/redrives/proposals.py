@@ -197,6 +197,8 @@ class Proposer:
         feeders = [queue for queue in queues if queue in self.finder.failure_origins]
         if len(feeders) == 1:
             return feeders[0], "It is the only queue whose dead letters the broker moves here."
+        if not queues and not self.source.topic and len(self.kinds) == 1:
+            return next(iter(self.kinds)), "It is the only destination."
         if question.cause is None:
             return "", ""
         if len(queues) == 1:

@@ -11,6 +11,9 @@ from registry.models import DeadLetter, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_SENT
 from registry.services.notifications import redrive_notices
 
+RELEASED_WORDS = "taken and not come back"
+"""Events keep these words, because programs receive them."""
+
 
 def send_due() -> None:
     for job in _select_due().select_related("source"):
@@ -42,7 +45,7 @@ def _send(job: RedriveJob) -> None:
         if progress.result_unknown or progress.uncertain:
             summary += " Check the consumer's log, and decide about those that aren't known."
     jobs.record_event(kind, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
-    redrive_notices.notify_redrive(job, kind, title, summary)
+    redrive_notices.notify_redrive(job, kind, title, summary.replace(RELEASED_WORDS, "didn't fail again"))
 
 
 def _summarize(job: RedriveJob, progress: jobs.Progress) -> str:
@@ -52,7 +55,7 @@ def _summarize(job: RedriveJob, progress: jobs.Progress) -> str:
         "with uncertain delivery": progress.uncertain,
         "with an unknown result": progress.result_unknown,
         "processed": progress.processed,
-        f"taken and not come back within {describe_return_time(job)}": progress.stayed_away,
+        f"{RELEASED_WORDS} within {describe_return_time(job)}": progress.stayed_away,
         "sent without a result yet": progress.awaited + progress.sending,
         "reopened": progress.reopened,
         "not sent": progress.waiting + progress.cancelled,

@@ -7,10 +7,12 @@ from django.db import models, transaction
 from django.db.models import Case, F, Q, QuerySet, Value, When
 from django.utils import timezone
 
+from registry.brokers import BROKERS
 from registry.brokers.receipts import Evidence, Receipt
 from registry.dead_letters import ledger
 from registry.design.record.base import spell_duration
 from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.services.validation import truncate
 
@@ -18,6 +20,7 @@ PROCESSED_REASON = "Its consumer reported that it was processed."
 LATE_REASON = "A consumer has taken it."
 UNREAD_REASON = "Its source wasn't read again, so a second failure would not have been noticed."
 DROPPED_REASON = "The broker dropped uncollected dead letters, so a second failure may have been missed."
+UNRECOGNIZED_REASON = "It has no ID, and unknown messages have failed since. It may be one of them."
 REPORT_DELAY = timedelta(minutes=1)
 """How long a consumer's own report is awaited, if nothing else can tell the result."""
 COUNT_DELAY = timedelta(seconds=30)
@@ -32,8 +35,8 @@ class Result(models.TextChoices):
     """Each sent message has one. The values are the API's names, where it has the same count."""
 
     PROCESSED = "processed", "Processed"
-    STAYED_AWAY = "stayed_away", "Taken, not come back"
-    TAKEN = "acknowledged", "Taken, may still come back"
+    STAYED_AWAY = "stayed_away", "Didn't fail again"
+    TAKEN = "acknowledged", "Delivered, watching"
     CAME_BACK = "came_back", "Failed again"
     NOT_KNOWN = "result_unknown", "Sent, result unknown"
     REOPENED = "reopened", "Reopened"
@@ -74,6 +77,15 @@ def describe_return_time(job: RedriveJob) -> str:
 def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
     """A second failure of these messages might not be noticed, so it means nothing if they stay away."""
     items.update(doubt=truncate(doubt, 500))
+
+
+def doubt_unrecognizable(job: RedriveJob) -> None:
+    """Only its body identifies a message without an ID, and a consumer may change the body when it fails."""
+    is_followed = Q(attempts__claimed_at__lt=F("job__source__unrecognized_at"))
+    items = job.items.filter(IS_SENT, is_followed, letter__state=State.PUBLISHED, doubt="")
+    if not BROKERS[job.source.broker.kind].assigns_message_ids:
+        items = items.filter(letter__wire_id__startswith=GENERATED_ID)
+    record_doubt(items, UNRECOGNIZED_REASON)
 
 
 def keep_doubts(items: QuerySet[RedriveItem]) -> None:
@@ -151,6 +163,8 @@ def decide_results(*, at: datetime | None = None) -> int:
     for job in RedriveJob.objects.filter(pk__in=published_items.values("job")).select_related("source"):
         source = job.source
         returns_within = timedelta(seconds=job.returns_within_seconds)
+        if source.unrecognized_at:
+            doubt_unrecognizable(job)
         items = published_items.filter(job=job)
         doubtful_items = items.exclude(doubt="").filter(settled_at__lte=now - min(returns_within, REPORT_DELAY))
         for doubt in set(doubtful_items.values_list("doubt", flat=True)):

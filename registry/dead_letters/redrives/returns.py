@@ -46,6 +46,8 @@ class Lineage:
     """Why the message is parked instead of open, or "". It still waits for a person, but no redrive takes it."""
     ignored_reason: str = ""
     """Why its headers were ignored, or "" if they were accepted or absent."""
+    twin_id: int | None = None
+    """The message of which it may only be a copy."""
 
 
 NO_LINEAGE = Lineage()
@@ -96,7 +98,7 @@ def record_unchanged_return(attempt: RedriveAttempt, at: datetime) -> Lineage:
     """
     parent = DeadLetter.objects.select_related("root").get(pk=attempt.letter_id)
     _mark_returned(attempt, parent, at)
-    return Lineage(parent, parent.root or parent, parent.redrive_count + 1, UNCHANGED_RETURN_REASON)
+    return Lineage(parent, parent.root or parent, parent.redrive_count + 1, UNCHANGED_RETURN_REASON, twin_id=parent.pk)
 
 
 def lock_redrives(letters: Iterable[int]) -> None:

@@ -18,6 +18,7 @@ from registry.brokers import (
 )
 from registry.brokers.description import FailureRecord
 from registry.brokers.receipts import RouteTrace
+from registry.brokers.redis_streams_description import BODY, moves_body
 from registry.dead_letters import edits
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import connections
@@ -50,6 +51,10 @@ class RoundTrip:
     example: DeadLetter | None = None
     content: MaskedPayload | None = None
     """The example as its consumer receives it."""
+    body_field: str = ""
+    """The field of a Redis entry in which the example's body is sent; "" if the body is all its fields."""
+    moves_body: bool = False
+    """Whether a body is sent in another field than it was read from."""
     arrival: str = ""
     is_way_back_confirmed: bool = True
     doubts: set[str] = field(default_factory=set)
@@ -125,21 +130,16 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
         with connections.open(source.broker, plan.topic, plan.topic_kind) as client:
             trip.missing_receipts = client.explain_missing_receipts()
             for letter, original in newest:
-                payload = original
-                if edit := edit_by_letter.get(letter.pk):
-                    edit.letter = letter
-                    payload = payloads.decrypt_edit(edit, original=original)
-                elif get_header(original.headers, ELSEWHERE):
-                    trip.skipped += 1
-                    trip.obstacles.add("At least one message stays open, because its content is gone.")
-                    continue
+                edit = edit_by_letter.get(letter.pk)
                 try:
+                    payload, wire_id = messages.choose_content(letter, original, edit, SourceCipher(source.sealed_key))
                     opened = messages.open_envelope(payload, schemas, sends_envelopes=sends_envelopes)
                 except Conflict as error:
                     trip.skipped += 1
                     trip.obstacles.add(f"At least one message stays open. {error.message}")
                     continue
-                message = messages.build_original(source, opened, _find_origin(source, original, destination))
+                message = messages.build_original(source, opened, _find_origin(source, original, destination), wire_id)
+                _check_body_field(trip, source, plan, original, message)
                 _examine(trip, client, letter, original, message)
                 trip.doubts.add(finder.explain_other_dead_place(letter.origin, plan.topic))
             if trip.example:
@@ -161,6 +161,18 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
     return trip
 
 
+def _check_body_field(
+    trip: RoundTrip, source: DeadLetterSource, plan: Plan, original: PlainPayload, message: OutgoingMessage
+) -> None:
+    description = BROKERS[source.broker.kind]
+    if not description.has_free_kinds:
+        return
+    if not source.original_message_field:
+        trip.moves_body |= moves_body(source.place_kind, plan.topic_kind, original.headers)
+    if trip.example is None and not description.has_headers_in_body(plan.topic_kind, message.headers):
+        trip.body_field = plan.topic_kind or BODY
+
+
 def _examine(
     trip: RoundTrip, client: Broker, letter: DeadLetter, original: PlainPayload, message: OutgoingMessage
 ) -> None:
@@ -174,7 +186,7 @@ def _examine(
     trip.count_delay_s = trace.count_delay_s
     if trip.example is None:
         trip.example = letter
-        trip.content = contents.mask_outgoing(source, original, message)
+        trip.content = contents.mask_outgoing(source, original, client.preview(message))
         trip.arrival = bind_mask(source, original).redact(trace.arrival)
 
 

@@ -14,7 +14,7 @@ from django.utils.dateparse import parse_datetime
 from psycopg.errors import QueryCanceled
 
 from registry.dead_letters import sources
-from registry.dead_letters.content import content_search
+from registry.dead_letters.content import content_search, search_terms
 from registry.design.record.findings import Problem
 from registry.models import (
     ME,
@@ -59,6 +59,7 @@ _TEXT_FILTER_LENGTHS = {
     "assignee": 300,
     "q": 300,
     "body": 300,
+    "search": search_terms.MAX_LENGTH,
 }
 """The maximum length of each text filter."""
 
@@ -80,6 +81,13 @@ class Selector:
     q: str = ""
     body: str = ""
     """A text or `field=value` in the body, the headers or the stack."""
+    search: str = ""
+    """The terms of the console's search: see `search_terms`."""
+    searches_closed: bool = False
+    """Whether `search` also reads the messages that are done or discarded."""
+    newest: int | None = None
+    shown_at: datetime | None = None
+    """The newest message that a person saw, and when. Messages that were collected or reopened since are left out."""
     age: str = ""
     """The age as it was requested. `since` and `until` contain the resulting times."""
     since: datetime | None = None
@@ -98,13 +106,17 @@ class Selector:
         for name in raw.keys() - cls.__dataclass_fields__.keys():
             validator.add_error(name, "is not a filter for dead letters", "Remove it.")
         age = str(raw.get("age") or "")
-        younger, older = _parse_age(validator, age) if by else (None, None)
+        shown_at = _parse_time(validator, "shown_at", raw.get("shown_at"))
+        younger, older = _parse_age(validator, age, shown_at or timezone.now()) if by else (None, None)
         since, until = (_parse_time(validator, name, raw.get(name)) for name in ("since", "until"))
         selector = cls(
             letters=tuple(sorted(set(_parse_letter_ids(validator, raw.get("letters") or ())))),
             group=_parse_group_id(validator, "group", raw.get("group")),
             limit=_parse_limit(validator, raw.get("limit")),
             age=age,
+            searches_closed=bool(raw.get("searches_closed")),
+            newest=_parse_group_id(validator, "newest", raw.get("newest")),
+            shown_at=shown_at,
             since=max(filter(None, (since, younger)), default=None),
             until=min(filter(None, (until, older)), default=None),
             facts=_validate_facts(validator, raw.get("facts") or {}),
@@ -142,25 +154,38 @@ class Selector:
 
     def select(self, source: DeadLetterSource) -> DeadLetterQuerySet:
         """Select the messages of this source, in any state. Raises Invalid."""
-        self._refuse_short()
         if self.group and source.is_regrouping:
             raise Invalid(
                 [Problem("group", "may still change, because messages are being regrouped", "Try again soon.")]
             )
         search = self.find_search(source)
-        if search and search.state != LetterSearch.State.DONE:
+        if search and not self._is_covered_by(search):
             fix = "Let the search finish, or search for something that fewer messages contain."
             raise Invalid([Problem("body", f"was not searched in {search.remaining:,} messages", fix)])
-        letters = self._select_base(source, search).filter(
-            self._build_equality_filter(), self._build_index_filter(source)
-        )
+        letters = self.select_so_far(source, search)
         if self.limit is None:
             return letters
         oldest = letters.of_state(DeadLetter.State.OPEN).order_by("died_at", "pk")[: self.limit]
         return DeadLetter.objects.filter(source=source, pk__in=oldest.values("pk"))
 
+    def is_searched(self, source: DeadLetterSource) -> bool:
+        """Whether an action may begin, because all messages that it could apply to were searched."""
+        search = self.find_search(source)
+        return search is None or self._is_covered_by(search)
+
+    def _is_covered_by(self, search: LetterSearch) -> bool:
+        return search.state == LetterSearch.State.DONE or (self.newest is not None and self.newest <= search.after_id)
+
+    def select_so_far(self, source: DeadLetterSource, search: LetterSearch | None) -> DeadLetterQuerySet:
+        """Select what a search has found until now. That is only for display. Raises Invalid."""
+        self._refuse_short()
+        return self._select_base(source, search).filter(self._build_equality_filter(), self._build_index_filter(source))
+
     def find_search(self, source: DeadLetterSource) -> LetterSearch | None:
-        """Return the search for `body`, which is started if necessary. Raises Invalid."""
+        """Return the search for `search` or `body`, which is started if necessary. Raises Invalid."""
+        if self.search:
+            kind = LetterSearch.Kind.ALL_TERMS if self.searches_closed else LetterSearch.Kind.TERMS
+            return content_search.find_or_start(source, self.search, kind)
         return content_search.find_or_start(source, self.body) if self.body else None
 
     def count_unindexed(self, source: DeadLetterSource) -> int:
@@ -176,7 +201,6 @@ class Selector:
         *,
         search: LetterSearch | None = None,
         state: str = "",
-        states: Q | None = None,
         cursor: str = "",
         size: int = 50,
     ) -> Page[DeadLetter]:
@@ -184,7 +208,7 @@ class Selector:
 
         The cost doesn't grow with the number of messages: sorted filters use an index, others are searched as described
         at `paginate_search`. A query that takes longer than MAX_MS is stopped with advice on how to narrow it.
-        With `body`, the page has the matches that `search` has so far. `states` is a condition for several states.
+        With `body`, the page has the matches that `search` has so far.
         """
         rows = self._select_base(source, search or self.find_search(source)).select_related("assignee")
         if state:
@@ -195,12 +219,11 @@ class Selector:
         ]
         search_filters += ["group"] if self.group and not state else []
         search_filters += ["assignee"] if self.assignee == NOBODY else []
-        search_filters += ["state"] if states else []
         if not search_filters:
             return paginate(rows, order="-died_at", cursor=cursor, size=size)
         self._refuse_short()
-        scan_condition = self._build_equality_filter() & self._build_scan_filter() & (states or Q())
-        index_condition = self._build_equality_filter() & self._build_index_filter(source) & (states or Q())
+        scan_condition = self._build_equality_filter() & self._build_scan_filter()
+        index_condition = self._build_equality_filter() & self._build_index_filter(source)
         fix = "Add a time range."
         with limit_duration(MAX_MS, Problem(search_filters[0], "matches too many old messages", fix)):
             return paginate_search(
@@ -222,7 +245,11 @@ class Selector:
         if self.letters:
             letters = letters.filter(pk__in=self.letters)
         if search:
-            letters = letters.filter(pk__in=search.matches)
+            letters = letters.filter(pk__in=content_search.select_matches(search))
+        if self.newest:
+            letters = letters.filter(pk__lte=self.newest)
+        if self.shown_at:
+            letters = letters.exclude(state=DeadLetter.State.OPEN, version__gt=1, moved_at__gt=self.shown_at)
         return letters.matching(
             ordering_key=self.ordering_key,
             wire_id=self.wire_id,
@@ -306,7 +333,7 @@ def _split_fact(text: str, searchable_names: list[str]) -> tuple[str, str]:
     return name, text[len(name) + 1 :]
 
 
-def _parse_age(validator: Validator, age: Any) -> tuple[datetime | None, datetime | None]:
+def _parse_age(validator: Validator, age: Any, now: datetime) -> tuple[datetime | None, datetime | None]:
     """Return the range of failure times for this age."""
     if not age:
         return None, None
@@ -314,7 +341,6 @@ def _parse_age(validator: Validator, age: Any) -> tuple[datetime | None, datetim
         validator.add_error("age", "is not one of the choices", f"Choose {', '.join(AGES)}.")
         return None, None
     _, under, over = AGES[age]
-    now = timezone.now()
     return now - under if under else None, now - over if over else None
 
 

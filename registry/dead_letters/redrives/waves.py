@@ -157,6 +157,7 @@ def _begin_wave(job: RedriveJob) -> None:
             return _set_trouble(job, Wait(text, is_skippable=True))
         if not was_read(job, ends_at):
             return _set_trouble(job, build_read_wait(job))
+    results.doubt_unrecognizable(job)
     if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
         results.keep_doubts(awaited_items)
         return _set_trouble(job, WAITING_FOR_PERSON)

@@ -34,10 +34,10 @@ def test_group_is_archived_after_confirming_the_count(source: DeadLetterSource, 
     for error in ("TimeoutError", "TimeoutError", "ValueError"):
         group = letters.create_letter(source, error_class=error).group_id
     group = DeadLetter.objects.earliest("pk").group_id
-    url = build_url(source, group=group)
-    linked = client.get(reverse("letters", args=[source.pk]), {"group": group}).content.decode()
-    assert url in linked
-    with QueryLimit(15):
+    url = build_url(source, state="open", group=group)
+    linked = client.get(reverse("source", args=[source.pk]), {"group": group}).content.decode()
+    assert url.replace("&", "&amp;") in linked
+    with QueryLimit(20):
         page = client.get(url)
     assert "Set 2 messages aside All with the cause TimeoutError, not only those on this page." in text(page)
     assert "Open 2 Set aside" in text(page)

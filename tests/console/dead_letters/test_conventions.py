@@ -138,7 +138,7 @@ def test_causes_without_a_class_have_their_error_as_title_and_name_the_consumer(
     client = browse(cora)
     page = text(client.get(reverse("source", args=[source.pk])))
     assert all(f"context deadline exceeded In {name}" in page for name in handlers)
-    [letter] = client.get(reverse("letters", args=[source.pk]), {"consumer": "payouts"}).context["page"].rows
+    [letter] = client.get(reverse("source", args=[source.pk]), {"consumer": "payouts"}).context["page"].rows
     assert (letter.consumer, letter.wire_id) == ("payouts", "w-1")
 
 

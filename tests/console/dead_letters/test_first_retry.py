@@ -54,7 +54,7 @@ def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, lett
     assert "Send them a link to this page" in text(page)
     saved = submit(paul, page, "add", topic=RETRY)
     assert f"{RETRY} is a destination now" in text(saved) and "Back to the redrive" not in text(saved)
-    send(ops_on_call, send(ops_on_call, follow(ops_on_call, page, "Back to the redrive"), **{"to:none": RETRY}))
+    send(ops_on_call, follow(ops_on_call, page, "Back to the redrive"))
     assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
@@ -102,7 +102,7 @@ def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, let
         assert "for the error and the origin under Header mapping" in text(browse(lead).get(url))
     page = follow(lead, browse(lead).get(letter_url), "Header mapping")
     saved = submit(lead, page, "conventions", error_message_header="acme-error", origin_header="acme-from")
-    assert "Mailbox full" in text(follow(lead, saved, "Back to the causes"))
+    assert "Mailbox full" in text(follow(lead, saved, "Back to the queue"))
     assert "Unknown cause" not in text(browse(lead).get(letter_url))
     letter.refresh_from_db()
     assert f"2 to {TOPIC}" in text(open_dialog(lead, source, group=letter.group_id))
@@ -112,8 +112,7 @@ def test_sent_messages_say_what_they_wait_for(source, lead):
     send(lead, open_dialog(lead, source, origin=TOPIC))
     background.drive_redrives()
     for url in (
-        reverse("source", args=[source.pk]),
-        reverse("letters", args=[source.pk], query={"state": "retrying"}),
+        reverse("source", args=[source.pk], query={"state": "retrying"}),
         reverse("letter", args=[source.letters.earliest("pk").pk]),
     ):
         assert "has taken it, and it hasn't come back for at least 10 minutes" in text(browse(lead).get(url))

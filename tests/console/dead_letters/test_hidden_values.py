@@ -90,9 +90,9 @@ def build_url(place: str, job: RedriveJob) -> str:
     query = {"group": letter.group_id}
     return {
         "source": reverse("source", args=source),
-        "letters": reverse("letters", args=source),
-        "filtered": reverse("letters", args=source, query={"q": "CardError"}),
-        "of-group": reverse("letters", args=source, query=query),
+        "letters": reverse("source", args=source, query={"state": "all"}),
+        "filtered": reverse("source", args=source, query={"q": "CardError"}),
+        "of-group": reverse("source", args=source, query=query),
         "letter": reverse("letter", args=[letter.pk]),
         "letter-edit": reverse("letter-edit", args=[letter.pk]),
         "all": reverse("letters-all", args=source, query=query),
@@ -125,9 +125,11 @@ def test_masked_values_appear_on_no_page_or_export(place: str, job: RedriveJob, 
 def test_masked_values_are_not_searchable(job: RedriveJob, oncall: Person) -> None:
     client = browse(oncall)
     for name, value in (("q", "has no card"), ("q", KEY), ("ordering_key", KEY)):
-        assert "Try fewer filters." in text(client.get(reverse("letters", args=[job.source_id], query={name: value})))
+        assert "No messages" in text(
+            client.get(reverse("source", args=[job.source_id], query={name: value, "state": "all"}))
+        )
     letter = DeadLetter.objects.get(state="open")
-    page_text = text(client.get(reverse("letters", args=[job.source_id], query={"ordering_key": letter.ordering_key})))
+    page_text = text(client.get(reverse("source", args=[job.source_id], query={"ordering_key": letter.ordering_key})))
     assert "CardError" in page_text
 
 

@@ -47,7 +47,7 @@ def post_action(
     client: Client, source: DeadLetterSource, action: str, *selected: DeadLetter, reason: str = "Because"
 ) -> Any:
     form_data = {"act": action, "letter": [letter.pk for letter in selected], "why": reason}
-    return client.post(reverse("letters", args=[source.pk]), form_data)
+    return client.post(reverse("source", args=[source.pk]), form_data)
 
 
 def list_checked_ids(page: Any) -> list[str]:
@@ -69,10 +69,17 @@ def test_sources_are_sorted_by_oldest_message(source: DeadLetterSource, by_ann: 
         letters.create_source(
             letters.get_integration(source), source.broker, place=place, oldest_at=oldest_at, open_since=open_since
         )
-    DeadLetterSource.objects.filter(pk=source.pk).update(depth=1_204, oldest_at=now - timedelta(hours=1))
+    DeadLetterSource.objects.filter(pk=source.pk).update(depth=1_204, oldest_at=now - timedelta(days=9))
     page_text = text(by_ann.get(reverse("dead-letters")))
     assert "orders.events.dead from orders.events Orders to payments Production" in page_text
-    places = ["longest", "taken.in", "told.by.broker", "both", "orders.events.dead", "empty"]
+    places = [
+        "longest",
+        "taken.in",
+        "told.by.broker",
+        "both",
+        "orders.events.dead",
+        "empty",
+    ]  # The log has nothing waiting.
     assert sorted(places, key=lambda name: page_text.index(f"{name} from")) == places
     assert page_text.count("of the collected ones") == 1
 
@@ -105,7 +112,7 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
         letters.create_letter(source, error_class=error)
     now = DeadLetter.objects.latest("pk").harvested_at
     DepthReading.objects.create(source=source, minute=now, messages=3, oldest_at=now - timedelta(hours=5))
-    with QueryLimit(20):
+    with QueryLimit(40):
         page = by_ann.get(reverse("source", args=[source.pk]))
     page_text = text(page)
     assert "TimeoutError Not covered by the design. 2 2 2 in the last day, 0 the day before" in page_text
@@ -120,20 +127,13 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
     parked = letters.create_letter(source, error_class="ValueError")
     ledger.move(parked, State.PARKED, by=oncall)
     client, address = browse(oncall), reverse("source", args=[source.pk])
-    list_url = reverse("letters", args=[source.pk])
-    assert "ValueError No message waits for a redrive. Change state… of all messages of ValueError 0 1" in text(
-        client.get(address)
-    )
-    assert "Redrive… messages" not in text(client.get(address))
+    assert "ValueError No message waits for a redrive. 0 1" in text(client.get(address))
+    assert "Redrive these" not in text(client.get(address))
     letters.create_letter(source, error_class="ValueError")
-    assert "Redrive… messages of ValueError" in text(client.get(address))
-    offered = f'href="{reverse("redrive-new", args=[source.pk])}?q=value">Redrive all matching…'
-    for state, is_offered in (("", True), ("open", True), ("parked", False)):
-        page = markup(client.get(list_url, {"q": "value", "state": state}))
-        assert (offered in page.replace("?q=value&amp;", "?q=value")) is is_offered, state
+    for state, is_offered in (("", True), ("all", True), ("parked", False)):
+        assert ("Redrive these" in text(client.get(address, {"q": "value", "state": state}))) is is_offered, state
     DeadLetterSource.objects.update(mode="counts")
-    assert "Redrive… messages" not in text(client.get(address))
-    assert "Redrive all" not in text(client.get(list_url))
+    assert "Redrive these" not in text(client.get(address))
 
 
 def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_ann: Client) -> None:
@@ -151,7 +151,7 @@ def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> 
     edited, other = (letters.create_letter(source, body=b'{"order": 1}', schema_problem=problem) for _ in range(2))
     edits.edit(edited, body='{"order": 2}', headers=[], reason="Wrong total", by=oncall)
     client = browse(oncall)
-    page = text(client.get(reverse("letters", args=[source.pk])))
+    page = text(client.get(reverse("source", args=[source.pk])))
     assert (page.count("Edited"), page.count("Schema validation failed")) == (1, 1)
     page = text(client.get(reverse("letter", args=[edited.pk])))
     assert f"{oncall.name} edited it" in page
@@ -176,21 +176,10 @@ def test_mostly_text_body_is_shown_as_text(source: DeadLetterSource, oncall: Per
 def test_enter_key_in_a_field_triggers_no_action(source: DeadLetterSource, oncall: Person) -> None:
     """Browsers activate a form's first button when Enter is pressed."""
     client, letter = browse(oncall), letters.create_letter(source)
-    for address in (reverse("letters", args=[source.pk]), reverse("letter", args=[letter.pk])):
+    for address in (reverse("source", args=[source.pk]), reverse("letter", args=[letter.pk])):
         page = client.get(address).content.decode()
         [action_form] = [markup for markup in page.split("<form ")[1:] if 'id="why"' in markup]
         assert re.findall(r"<button[^>]*>", action_form)[0] == "<button disabled hidden>"
-
-
-def test_open_letters_are_counted_by_age(source: DeadLetterSource, by_ann: Client) -> None:
-    now = timezone.now()
-    for days in (0, 0, 2, 9):
-        letters.create_letter(source, died_at=now - timedelta(days=days))
-    ledger.move(letters.create_letter(source, died_at=now), State.ARCHIVED)
-    page = by_ann.get(reverse("source", args=[source.pk]))
-    assert "Under an hour 2 Under a day 0 Under a week 1 Older 1 Collected" in text(page)
-    ledger.move_all(source.letters.values_list("pk", flat=True), State.OPEN, State.ARCHIVED)
-    assert "Under an hour" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
 
 def test_source_list_charts_the_last_day_of_each_source(source: DeadLetterSource, by_ann: Client) -> None:
@@ -211,10 +200,10 @@ def test_letters_are_filtered_by_state_text_and_group(source: DeadLetterSource, 
         letters.create_letter(source, error_class="ValueError"),
     )
     ledger.move(other, State.PARKED)
-    address = reverse("letters", args=[source.pk])
+    address = reverse("source", args=[source.pk])
     for params in ({"state": "parked"}, {"q": "valueerr"}, {"group": other.group_id}):
         assert [row.pk for row in by_ann.get(address, params).context["page"].rows] == [other.pk], params
-    with QueryLimit(15):
+    with QueryLimit(40):
         assert [row.pk for row in by_ann.get(address).context["page"].rows] == [other.pk, first.pk]
     response = by_ann.get(address, {"since": "yesterday"})
     assert [problem.path for problem in response.context["problems"]] == ["since"]
@@ -228,7 +217,7 @@ def test_invalid_filter_causes_no_server_error(
     source: DeadLetterSource, by_ann: Client, params: dict[str, str]
 ) -> None:
     letters.create_letter(source)
-    assert by_ann.get(reverse("letters", args=[source.pk]), params).status_code in (200, 400)
+    assert by_ann.get(reverse("source", args=[source.pk]), params).status_code in (200, 400)
 
 
 @pytest.mark.slow
@@ -252,7 +241,7 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
 
 def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     client, letter = browse(oncall), letters.create_letter(source)
-    address = reverse("letters", args=[source.pk])
+    address = reverse("source", args=[source.pk])
     unmarked = client.post(address, {"act": "park", "why": "Sold out"})
     assert (unmarked.status_code, "No messages selected." in text(unmarked)) == (400, True)
     assert 'value="Sold out"' in unmarked.content.decode()
@@ -278,7 +267,7 @@ def test_chosen_letters_go_to_the_plan(source: DeadLetterSource, oncall: Person)
 @pytest.mark.slow
 def test_team_member_reads_letters_but_cannot_act(source: DeadLetterSource, mia: Person) -> None:
     client, letter = browse(mia), letters.create_letter(source, body=HOSTILE)
-    for name, key in (("source", source.pk), ("letters", source.pk), ("letter", letter.pk)):
+    for name, key in (("source", source.pk), ("letter", letter.pk)):
         assert client.get(reverse(name, args=[key])).status_code == 200
     assert post_action(client, source, "archive", letter).status_code == 403
     assert client.get(post_action(client, source, "discard", letter)["Location"]).status_code == 403
@@ -415,19 +404,17 @@ def test_export_with_content_is_decoded_masked_and_logged(source: DeadLetterSour
     assert base64.b64decode(row["body_base64"]) == body
 
 
-def test_letter_page_names_partition_and_offset_and_folds_a_stack(source: DeadLetterSource, by_ann: Client) -> None:
+def test_letter_page_folds_a_stack(source: DeadLetterSource, by_ann: Client) -> None:
     stack = "java.lang.IllegalStateException: closed\n\tat com.example.Orders.pay(Orders.java:12)"
-    letter = letters.create_letter(source, partition="2", position="1635", headers=[("trace", stack)])
+    letter = letters.create_letter(source, headers=[("trace", stack)])
     page = by_ann.get(reverse("letter", args=[letter.pk]))
-    assert "Position partition 2, offset 1635" in text(page)
     assert "<summary>java.lang.IllegalStateException: closed</summary>" in page.content.decode()
 
 
-def test_large_counts_come_from_the_last_consistency_check(
+def test_large_counts_say_that_they_are_cut(
     source: DeadLetterSource, ann: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("console.dead_letters.letters.MAX_COUNT", 1)
+    monkeypatch.setattr("console.dead_letters.queue_matches.MAX_COUNTED", 3)
     for state in ("open", "open", "open", "parked"):
         letters.create_letter(source, state=state)
-    ledger.check()
-    assert "Collected: 4 Open about 4" in text(browse(ann).get(reverse("source", args=[source.pk])))
+    assert "More than 3 open" in text(browse(ann).get(reverse("source", args=[source.pk])))

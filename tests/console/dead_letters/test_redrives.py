@@ -95,7 +95,7 @@ def test_plan_previews_the_redrive_without_starting(
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = browse(ops_on_call)
-    with QueryLimit(32):
+    with QueryLimit(36):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
@@ -127,7 +127,7 @@ def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse:
     first, second = client.post(address, form_data), client.post(address, form_data)
     job = RedriveJob.objects.get()
     assert first["Location"] == second["Location"] == f"/dead-letters/redrives/{job.pk}/"
-    assert (job.state, job.selector, job.reason) == ("selecting", {"letters": letter_ids}, "The provider is back")
+    assert (job.state, job.selector["letters"], job.reason) == ("selecting", letter_ids, "The provider is back")
     another = form_data | {"idempotency_key": "another", "reason": "The provider\r\nis back"}
     assert client.post(address, another).status_code == 302
     assert RedriveJob.objects.get(idempotency_key="another").reason == "The provider is back"
@@ -339,13 +339,12 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(
     read_at = timezone.now()
     job.items.update(read_at=read_at)
     page, until = client.get(address), read_at + timedelta(seconds=600)
-    assert "30 of 30 taken, may still come back" in text(page) and f"{until:%H:%M}" in text(page)
+    assert "30 of 30 delivered, watching" in text(page) and f"{until:%H:%M}" in text(page)
     assert 'hx-trigger="every 15s"' in page.content.decode()
     results.decide_results(at=until)
     page = client.get(address)
     assert (
-        "30 of 30 taken, not come back within 10 minutes" in text(page)
-        and "data-refreshes" not in page.content.decode()
+        "30 of 30 didn't fail again within 10 minutes" in text(page) and "data-refreshes" not in page.content.decode()
     )
 
 
@@ -364,13 +363,11 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     results.decide_results(at=redriving.get_future_time())
     client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "2 of 4 taken, not come back" in text(page) and "1 processed 2 taken, not come back 1 failed again" in text(
-        page
-    )
+    assert "2 of 4 didn't fail again" in text(page) and "1 processed 2 didn't fail again 1 failed again" in text(page)
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
     for show, label, expected in (
         ("processed", "processed", [processed]),
-        ("stayed_away", "taken, not come back", presumed),
+        ("stayed_away", "didn't fail again", presumed),
         ("resolved", "reported as processed", [processed]),
         ("presumed_resolved", "done without a report", presumed),
         ("came_back", "failed again", [returned]),

@@ -108,7 +108,9 @@ def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, va
     keys = ",".join(str(letter.pk) for letter in source.letters.filter(origin=""))
     dialog = open_dialog(lead, source, letters=keys)
     assert "2 messages don't say where they failed" in text(dialog)
-    assert "Choose where the messages go" in text(send(lead, dialog))
+    assert form(dialog, "retry")["to:none"] == RETRY, "It is the only destination."
+    dialog = send(lead, dialog, **{"to:none": ""})
+    assert "Choose where the messages go" in text(dialog)
     chosen = send(lead, dialog, **{"to:none": RETRY})
     assert "billing gets 2 messages again" in text(chosen) and not RedriveJob.objects.exists()
     assert send(lead, chosen).status_code == 302
@@ -193,9 +195,8 @@ def test_people_see_six_states(source, valkey, lead):
     actions.archive(source, [second.pk], reason="Later", by=lead)
     send(lead, open_dialog(lead, source, letters=third.pk))
     background.drive_redrives()
-    browser, url = browse(lead), reverse("letters", args=[source.pk])
-    assert "Open 1 Redriving 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
-    assert "Open Redriving Set aside Done Failed again Discarded" in text(browser.get(url))
+    browser, url = browse(lead), reverse("source", args=[source.pk])
+    assert "Open Possible duplicate Redriving Set aside Done Discarded" in text(browser.get(url))
     states = ("open", "retrying", "set_aside", "done", "archived")
     assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]
 

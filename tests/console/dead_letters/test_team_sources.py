@@ -80,7 +80,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
     ):
         assert problem in text(client.post(url, {"team": "payments"} | wrong))
     assert not DeadLetterSource.objects.exists() and not Event.objects.filter(kind="source.defined").exists()
-    assert "Collected: 4" in text(
+    assert "4 open" in text(
         client.post(url, {"listed": f":{DEAD}", "team": "payments", "masked": "phone, email"}, follow=True)
     )
     letter = DeadLetterSource.objects.get().letters.earliest("pk")
@@ -97,7 +97,6 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
     urls = [reverse(name, args=[source.pk]) for name in ("source", "redrive-new")]
     urls += ["/", reverse("dead-letters"), reverse("connections"), reverse("cause", args=[source.pk, letter.group_id])]
     assert [url for url in urls if source.team.name not in text(client.get(url))] == []
-    assert client.get(reverse("letters", args=[source.pk])).status_code == 200
     url = reverse("source-settings", args=[source.pk])
     assert (
         browse(paul)
@@ -113,8 +112,8 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
 
 def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cora):
     AccessPolicy.objects.update(is_strict=True)
-    url = reverse("letters", args=[source.pk])
-    assert [browse(person).get(url).status_code for person in (paul, cora)] == [200, 404]
+    url = reverse("source", args=[source.pk])
+    assert ["rows" in browse(person).get(url).context for person in (paul, cora)] == [True, False]
     for person in (paul, cora):
         person.is_external = True
         person.save()

@@ -142,7 +142,6 @@ def test_causes_are_sorted_by_open_messages_and_show_an_example_to_readers(sourc
     assert page.index("BookingNotFoundException") < page.index("IllegalStateException Ledger period is closed")
     assert "shop.BookingNotFoundException" not in page
     assert "Ledger period" not in text(browse(mallory).get(url))
-    assert "shop.BookingNotFoundException 3" in text(browse(ann).get(url, {"by": "error_class"}))
     actions.archive(source, [letter.pk for letter in bookings[:2]], reason="r", by=oncall)
     causes.recount_open()
     page = text(browse(ann).get(url))

@@ -4,6 +4,7 @@ import time
 from urllib.parse import urlsplit
 
 import pytest
+from bs4 import BeautifulSoup
 from django.urls import reverse
 
 from registry.models import DeadLetterSource, Environment, Person, RedriveJob
@@ -49,12 +50,18 @@ def retry(browser):
     return text(dialog)
 
 
+def read_preview(dialog):
+    """Return the body that the dialog shows."""
+    body = BeautifulSoup(dialog.content, "lxml").find(attrs={"aria-label": "The body that is sent"})
+    return body.get_text().encode() if body else b""
+
+
 def open_retry(browser):
     return browser.get(reverse("redrive", args=[RedriveJob.objects.latest("pk").pk]))
 
 
 def list_letters(browser, status):
-    url = reverse("letters", args=[DeadLetterSource.objects.get().pk])
+    url = reverse("source", args=[DeadLetterSource.objects.get().pk])
     return browser.get(url, {"state": status}).context["page"].rows
 
 

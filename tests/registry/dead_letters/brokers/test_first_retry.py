@@ -34,7 +34,7 @@ def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(founder, 
         source = DeadLetterSource.objects.get()
         wait_for(lambda: collecting.collect(source.pk) == 0 and source.letters.count() == 4)
         assert "The card was declined" in text(founder.get(reverse("source", args=[source.pk])))
-        assert "A-1042" in text(founder.get(reverse("letters", args=[source.pk]), {"body": "A-1042"}))
+        assert "A-1042" in text(founder.get(reverse("source", args=[source.pk]), {"body": "A-1042"}))
 
         (tmp_path / "repaired").touch()
         dialog = open_dialog(founder)

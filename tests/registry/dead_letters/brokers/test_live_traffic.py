@@ -43,7 +43,7 @@ def test_broken_consumer_behind_a_wait_queue_gets_only_the_trial_message(scenari
         assert "waits about 44 seconds" in scenario.retry()
         work_like_beat(scenario, Notice.objects.filter(kind="redrive.needs_person").exists, within_s=120)
         assert len(set(scenario.read_orders("received"))) == 1
-        assert "1 of 60 failed again" in scenario.judge_page()
+        assert "The first one failed again" in scenario.judge_page()
 
 
 def test_busy_queue_needs_no_person_and_keeps_the_time_of_the_dialog(scenario, urls):

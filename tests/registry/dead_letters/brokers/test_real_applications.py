@@ -72,7 +72,7 @@ class Incident:
 
     def find(self, order: str, failure: str):
         """Search for the order, open its messages, and return the one with this failure and its page."""
-        results = self.on_call.get(reverse("letters", args=[self.source.pk]), {"body": f"number={order}"})
+        results = self.on_call.get(reverse("source", args=[self.source.pk]), {"body": f"number={order}"})
         letters = results.context["page"].rows
         pages = {letter: text(self.on_call.get(reverse("letter", args=[letter.pk]))) for letter in letters}
         assert len(pages) == 2, "It failed in both consumers."

@@ -47,7 +47,7 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     ):
         assert sentence in page
     job = start_redrive()
-    assert "Each entry gets a new entry ID." in text(browse(ops_on_call).get(reverse("redrive", args=[job.pk])))
+    assert "Each entry gets a new entry ID." in [difference["text"] for difference in job.plan["differences"]]
     redriving.drive(job)
     assert job.plan["other_origins"] == [{"origin": "payments", "letters": 2}, {"origin": "shipping", "letters": 1}]
     assert list_bodies(stream) == [stream.name, f"{stream.name}-retry-0", ""]

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from console.dead_letters.grouping import load_breakdown
+from console.dead_letters import statuses
 from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, causes, ledger, waiting_sources
 from registry.dead_letters.collection import collecting
@@ -62,7 +62,7 @@ def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
     return [
         sum(waiting_letters.count_by_source(source.integration, source.broker.environment).values()),
         sum(listed.opened for listed in waiting_sources.list_longest_waiting(by, limit=5)),
-        sum(count for _, count in load_breakdown(source, "origin").rows),
+        source.letters.filter(statuses.build_condition("open")).count(),
         sum(source.groups.values_list("open_letters", flat=True)),
     ]
 

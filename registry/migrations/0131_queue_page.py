@@ -32,7 +32,7 @@ KINDS = [
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0129_announced_event_writers"),)
+    dependencies = (("registry", "0130_lost_rights"),)
 
     operations = (
         migrations.AddField("deadletter", "twin_id", models.BigIntegerField(null=True)),

@@ -9,6 +9,6 @@ INDEX = models.Index(fields=["source", "state"], condition=models.Q(twin_id__isn
 
 class Migration(migrations.Migration):
     atomic = False
-    dependencies = (("registry", "0130_queue_page"),)
+    dependencies = (("registry", "0131_queue_page"),)
 
     operations = (add_concurrently("deadletter", INDEX),)

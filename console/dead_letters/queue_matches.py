@@ -1,0 +1,78 @@
+"""The messages that match the filters of a queue's page. Each statement reads a bounded number of them."""
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from django.db.models import QuerySet
+
+from console.dead_letters import statuses
+from console.dead_letters.letter_filters import LetterFilters
+from registry.dead_letters.content import shared_values
+from registry.dead_letters.redrives.selector import MAX_COUNTED, MAX_MS, limit_duration
+from registry.design.record.findings import Problem
+from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Page, Person, paginate
+from registry.models.dead_letters.letters import DeadLetterQuerySet
+from registry.support.errors import Invalid
+
+PAGE_SIZE = 50
+SAMPLE_COLUMNS = ("size", "died_at", "group", "consumer", "origin", "event_type")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Matches:
+    """A page of matching messages with what wasn't searched, or the reasons why a filter is invalid."""
+
+    page: Page[DeadLetter]
+    count: int = 0
+    is_count_cut: bool = False
+    sample: list[DeadLetter] = field(default_factory=list)
+    search: LetterSearch | None = None
+    unindexed_count: int = 0
+    problems: list[Problem] = field(default_factory=list)
+
+    @property
+    def is_complete(self) -> bool:
+        return not self.problems and (self.search is None or self.search.state == LetterSearch.State.DONE)
+
+
+def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str) -> Matches:
+    try:
+        selector = filters.build_selector(source, by)
+        search = selector.find_search(source)
+        letters = selector.select_so_far(source, search).order_by("-died_at", "-pk")
+        parts = [letters.filter(condition) for condition in statuses.list_conditions(filters.state)]
+        max_count = len(search.matches) if search else MAX_COUNTED
+        with limit_duration(MAX_MS, Problem("search", "takes too long", "Choose an age or a state.")):
+            count = _unite([part.values_list("pk")[: max_count + 1] for part in parts])[: max_count + 1].count()
+            return Matches(
+                page=_load_page(parts, cursor),
+                count=min(count, max_count),
+                is_count_cut=count > max_count,
+                sample=_load_sample(parts),
+                search=search,
+                unindexed_count=selector.count_unindexed(source),
+            )
+    except Invalid as error:
+        if any(problem.path == "cursor" for problem in error.problems):
+            raise
+        return Matches(page=Page([]), problems=error.problems)
+
+
+def _unite(parts: list[QuerySet[Any, Any]]) -> QuerySet[Any, Any]:
+    first, *others = parts
+    return first.union(*others, all=True) if others else first
+
+
+def _load_sample(parts: list[DeadLetterQuerySet]) -> list[DeadLetter]:
+    keys = _unite([part.values("pk")[: shared_values.SAMPLE_SIZE] for part in parts])
+    return list(DeadLetter.objects.filter(pk__in=keys).only(*SAMPLE_COLUMNS)[: shared_values.SAMPLE_SIZE])
+
+
+def _load_page(parts: list[DeadLetterQuerySet], cursor: str) -> Page[DeadLetter]:
+    """Merge the next rows of each state, because no index has several states in order."""
+    keys = []
+    for part in parts:
+        candidates = paginate(part.only("died_at"), order="-died_at", cursor=cursor, size=PAGE_SIZE + 1)
+        keys += [letter.pk for letter in candidates.rows]
+    letters = DeadLetter.objects.filter(pk__in=keys).select_related("assignee")
+    return paginate(letters, order="-died_at", cursor=cursor, size=PAGE_SIZE)
