@@ -97,10 +97,9 @@ def list_pages(source: int) -> Iterator[tuple[str, Callable[[], object]]]:
 
         return open_page
 
-    yield "page: list", make_opener("letters")
-    yield "page: list, by a word", make_opener("letters", q="503")
-    yield "page: list, by an error", make_opener("letters", error_class="Error7")
-    yield "page: list of one group", make_opener("letters", group=group)
+    yield "page: list, by a word", make_opener("source", q="503")
+    yield "page: list, by an error", make_opener("source", error_class="Error7")
+    yield "page: list of one group", make_opener("source", group=group)
     yield "page: source", make_opener("source")
     yield "page: letter", make_opener("letter", newest)
     yield "page: plan of one group", make_opener("redrive-new", group=group)

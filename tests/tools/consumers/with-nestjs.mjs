@@ -8,6 +8,7 @@ import { bill, name, publishOrders, url } from "./billing.mjs";
 
 class Billing {
   async handle(order, context) {
+    process.stdout.write(`bytes ${context.getMessage().content.toString("hex")}\n`);
     try {
       await bill(order);
       context.getChannelRef().ack(context.getMessage());

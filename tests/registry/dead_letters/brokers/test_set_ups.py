@@ -8,6 +8,7 @@ import re
 import subprocess
 import sys
 from contextlib import ExitStack, contextmanager
+from itertools import pairwise
 
 import pytest
 from django.urls import reverse
@@ -32,6 +33,7 @@ class Scenario:
         self.browser, self.folder, self.log = browser, folder, folder / "consumers.log"
         self.name = worlds.generate_name().replace(".dead", "").replace(".", "-")
         self.log_start = 0
+        self.previews = []
         self.set_mode("broken")
 
     def set_mode(self, mode):
@@ -55,18 +57,26 @@ class Scenario:
 
     def retry(self):
         self.log_start = len(self.log.read_text())
+        self.previews.append((self.log_start, on_call.read_preview(on_call.open_dialog(self.browser))))
         return on_call.retry(self.browser)
+
+    def judge_previews(self):
+        """After each dialog, and before the next, the consumer has received the bytes that it showed."""
+        log = self.log.read_text()
+        for (start, body), (end, _) in pairwise([*self.previews, (len(log), b"")]):
+            assert body and f"bytes {body.hex()}\n" in log[start:end]
+        assert "stale failure headers" not in log
 
     def judge_page(self):
         """Return the page's text. No consumer here reports to the registry, so nothing may be called processed."""
         page = on_call.open_retry(self.browser)
         words, received = text(page), set(self.read_orders("received"))
         assert not re.search(r"\d processed|Processed|[Aa]cknowledged", words), words
-        for count in re.findall(r"(\d+)(?: of \d+)? (?:taken|failed again)", words):
+        for count in re.findall(r"(\d+)(?: of \d+)? (?:delivered|didn't fail again|failed again)", words):
             assert int(count) <= len(received), words
         for row in page.content.decode().split('<th scope="row"')[1:]:
             order = re.findall(r"A-\d+", row)[0]
-            if "Taken" in row or "Failed again" in row:
+            if re.search("Delivered|t fail again|Failed again", row):
                 assert order in received, words
             if "Failed again" in row:
                 assert order not in self.read_orders("billed"), words
@@ -79,12 +89,13 @@ class Scenario:
         url = reverse("source-conventions", args=[DeadLetterSource.objects.get().pk], query={"suggest": 1})
         on_call.submit(self.browser, self.browser.get(url), "conventions", **entries)
 
-    def connect(self, place, **broker):
+    def connect(self, place, body_field="", **broker):
         url = on_call.add_broker(self.browser, **broker).wsgi_request.path
         name = place.partition(":")[2]
         on_call.work_until(lambda: name in text(self.browser.get(url)), self.log.read_text)
         act = "take_over" if broker["kind"] in ("rabbitmq", "sqs") else "look"
-        on_call.submit(self.browser, self.browser.get(url), "pick", listed=place, team="Shop", act=act)
+        fields = {"place": name, "place_kind": body_field, "listed": ""} if body_field else {"listed": place}
+        on_call.submit(self.browser, self.browser.get(url), "pick", **fields, team="Shop", act=act)
         on_call.work_until(lambda: DeadLetter.objects.count() >= 3, self.log.read_text)
 
     def wait_for_failures(self, count):
@@ -108,7 +119,7 @@ class Scenario:
         self.set_mode("hung")
         self.retry()
         if commits_early:
-            self.work_until_shown("taken, not come back")
+            self.work_until_shown("didn't fail again")
         else:
             self.work_until_shown("3 of 3 sent, result unknown")
             assert (self.list_orders("open"), self.list_orders("done")) == (ORDERS, [])
@@ -120,16 +131,17 @@ class Scenario:
         # The result is reported once. A consumer that is slower than this time would make it "unknown".
         DeadLetterSource.objects.update(returns_within_seconds=600)
         self.retry()
-        self.work_until_shown("3 of 3 taken, may still come back")
+        self.work_until_shown("3 of 3 delivered, watching")
         DeadLetterSource.objects.update(returns_within_seconds=3)
-        self.work_until_shown("3 of 3 taken, not come back")
+        self.work_until_shown("3 of 3 didn't fail again")
         assert "billed L-" in self.log.read_text()[self.log_start :]
         on_call.work()
-        assert "Messages: 3 taken and not come back" in text(self.browser.get("/"))
+        assert "Messages: 3 didn't fail again" in text(self.browser.get("/"))
         work = read_work(self.log)
         assert [line for line in work if line.startswith("billed")] == [f"billed {order}" for order in ORDERS]
         assert (self.list_orders("open"), self.list_orders("done")) == ([], ORDERS)
         assert len(work) == len(set(work)) or "shipping gets 3 messages again" in first_dialog
+        assert self.list_orders("all") == ORDERS
         assert "undefined" not in self.log.read_text()
         assert DeadLetter.objects.values("group").order_by().distinct().count() == cause_count
         return first_dialog
@@ -171,6 +183,7 @@ def play_on_rabbitmq(scenario, urls, command, *options):
 
 def test_nestjs(scenario, urls):
     assert "The broker confirms that" in play_on_rabbitmq(scenario, urls, build_node_command("with-nestjs.mjs"))
+    scenario.judge_previews()
     assert {letter.event_type for letter in DeadLetter.objects.all()} == {"order.placed"}
 
 
@@ -184,9 +197,26 @@ def test_celery(scenario, urls, variant):
     assert {letter.attempts for letter in DeadLetter.objects.all()} == {3}
 
 
+def build_watermill_command(folder):
+    subprocess.run([find_program("go"), "build", "-o", folder / "shop"], cwd=CONSUMERS / "watermill", check=True)
+    return [folder / "shop"]
+
+
 def test_watermill(scenario, urls, tmp_path):
-    subprocess.run([find_program("go"), "build", "-o", tmp_path / "shop"], cwd=CONSUMERS / "watermill", check=True)
-    assert "The broker can't confirm that" in play_on_rabbitmq(scenario, urls, [tmp_path / "shop"])
+    assert "The broker can't confirm that" in play_on_rabbitmq(scenario, urls, build_watermill_command(tmp_path))
+    scenario.judge_previews()
+
+
+@pytest.mark.parametrize("body_field", ["", "payload"])
+def test_watermill_on_redis(scenario, urls, tmp_path, body_field):
+    with scenario.run_consumers(build_watermill_command(tmp_path), urls[None]):
+        scenario.connect(f":{scenario.name}-poison", body_field, kind="redis-streams", url=urls[None])
+        assert DeadLetterSource.objects.get().place_kind == body_field
+        scenario.play()
+    scenario.judge_previews()
+    assert {letter.message for letter in DeadLetter.objects.all()} == {
+        f"no price for order {order}" for order in ORDERS
+    }
 
 
 def test_spring_cloud_stream(scenario, urls, tmp_path):

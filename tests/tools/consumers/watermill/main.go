@@ -1,16 +1,19 @@
-// Two handlers of Watermill with a poison queue. A topic is an exchange, and each handler has a queue.
+// Two handlers of Watermill with a poison queue. Each has a queue on RabbitMQ, or a consumer group on Redis.
 package main
 
 import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill-amqp/v3/pkg/amqp"
+	"github.com/ThreeDotsLabs/watermill-redisstream/pkg/redisstream"
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/ThreeDotsLabs/watermill/message/router/middleware"
+	"github.com/redis/go-redis/v9"
 )
 
 var url, name, folder = os.Args[1], os.Args[2], os.Args[3]
@@ -29,6 +32,10 @@ func readMode() string {
 
 func bill(order *message.Message) error {
 	fmt.Printf("received %s\n", order.Payload)
+	fmt.Printf("bytes %x\n", []byte(order.Payload))
+	if order.Metadata.Get(middleware.ReasonForPoisonedKey) != "" {
+		fmt.Println("stale failure headers")
+	}
 	for readMode() == "hung" {
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -44,14 +51,29 @@ func ship(order *message.Message) error {
 	return nil
 }
 
-func subscribe(queue string) *amqp.Subscriber {
+func connectRedis() *redis.Client {
+	return redis.NewClient(must(redis.ParseURL(url)))
+}
+
+func openPublisher() message.Publisher {
+	if !strings.HasPrefix(url, "amqp") {
+		return must(redisstream.NewPublisher(redisstream.PublisherConfig{Client: connectRedis()}, logger))
+	}
+	subscribe("dlq").(*amqp.Subscriber).SubscribeInitialize(name + "-poison")
+	return must(amqp.NewPublisher(amqp.NewDurablePubSubConfig(url, nil), logger))
+}
+
+func subscribe(queue string) message.Subscriber {
+	if !strings.HasPrefix(url, "amqp") {
+		config := redisstream.SubscriberConfig{Client: connectRedis(), ConsumerGroup: queue}
+		return must(redisstream.NewSubscriber(config, logger))
+	}
 	config := amqp.NewDurablePubSubConfig(url, amqp.GenerateQueueNameConstant(name+"-"+queue))
 	return must(amqp.NewSubscriber(config, logger))
 }
 
 func main() {
-	publisher := must(amqp.NewPublisher(amqp.NewDurablePubSubConfig(url, nil), logger))
-	subscribe("dlq").SubscribeInitialize(name + "-poison")
+	publisher := openPublisher()
 	router := must(message.NewRouter(message.RouterConfig{}, logger))
 	router.AddMiddleware(must(middleware.PoisonQueue(publisher, name+"-poison")))
 	router.AddConsumerHandler("billing", name, subscribe("billing"), bill)

@@ -1,0 +1,131 @@
+"""python -m bench.letters.queue_page: a queue's page at two sizes, and collecting beside an earlier commit."""
+
+import argparse
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack
+from statistics import median
+
+from bench import machine
+from bench.letters.__main__ import prepare
+from bench.servers import run_servers
+
+ROUNDS = 15
+COLLECTED = 500
+INDEXES = "SELECT indexname, indexdef FROM pg_indexes WHERE tablename = 'registry_deadletter' AND indexname !~ 'pkey'"
+COLLECTOR = """
+import sys, time, django
+django.setup()
+from registry.dead_letters.collection import collecting
+for line in sys.stdin:
+    started = time.perf_counter()
+    count = collecting.collect(int(line))
+    print(count, time.perf_counter() - started, flush=True)
+"""
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--baseline", help="the commit with which collecting is compared")
+    parser.add_argument("--sizes", type=int, nargs="*", default=[10_000, 1_000_000])
+    options = parser.parse_args()
+    with run_servers():
+        prepare()
+        if options.baseline:
+            compare_collecting(options.baseline)
+        compare_pages(options.sizes)
+    print(f"On {machine.describe()}, with a load of {os.getloadavg()[0]:.1f}.")
+
+
+def build_body(number: int) -> bytes:
+    order = {"orderNo": f"SO-{number}", "tenant": f"tenant-{number % 3}", "schemaVersion": number % 2, "total": number}
+    return json.dumps({"pattern": "order.placed", "data": order}).encode()
+
+
+def create_source(entry_count: int) -> int:
+    from bench.letters import rates
+    from tests.registry.dead_letters.brokers.worlds import RedisStreamsWorld
+
+    world = RedisStreamsWorld(os.environ["REDIS_URL"])
+    place = world.place()
+    world.put(place, *((build_body(number), (), None, "") for number in range(entry_count)))
+    return rates.define(world, place, world.place()).pk
+
+
+def compare_collecting(commit: str) -> None:
+    """Two processes, each with the code of one commit, take turns on the same database."""
+    with ExitStack() as stack:
+        earlier = stack.enter_context(tempfile.TemporaryDirectory(prefix="registry-bench-"))
+        archive = subprocess.check_output(["git", "archive", commit, "registry", "server", "console", "api"])
+        subprocess.run(["tar", "-x", "-C", earlier], input=archive, check=True)
+        times: dict[subprocess.Popen[str], list[float]] = {}
+        for folder in (earlier, "."):
+            command = [sys.executable, "-c", COLLECTOR]
+            process = subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            times[stack.enter_context(process)] = []
+        for _ in range(ROUNDS):
+            for process, seconds in times.items():
+                assert process.stdout
+                print(create_source(COLLECTED), file=process.stdin, flush=True)
+                count, duration = process.stdout.readline().split()
+                assert int(count) == COLLECTED
+                seconds.append(float(duration))
+    ratio = median(after / before for before, after in zip(*times.values(), strict=True))
+    print(f"Collecting takes {ratio:.2f} times as long as at {commit}.", flush=True)
+
+
+def fill_source(size: int) -> int:
+    """The page reads neither histories nor old bodies, so only the newest open messages get a body."""
+    from django.db import connection, transaction
+
+    from bench.letters import fill
+    from registry.brokers import BrokerMessage
+    from registry.dead_letters.content import payloads
+    from registry.models import DeadLetterSource
+    from registry.models.dead_letters.letters import IS_OPEN
+
+    source = DeadLetterSource.objects.get(pk=create_source(0))
+    with transaction.atomic(), connection.cursor() as cursor:
+        cursor.execute("SET LOCAL session_replication_role = replica")
+        # Building an index afterwards is much faster than updating it for each row.
+        cursor.execute(INDEXES)
+        indexes = dict(cursor.fetchall())
+        cursor.execute(f"DROP INDEX {', '.join(indexes)}")
+        for statement in (fill.GROUP, fill.LETTERS, fill.UPDATE_COUNTS, fill.HOURS):
+            cursor.execute(statement, {"source": source.pk, "first": 1, "last": size, "groups": fill.GROUPS})
+        cursor.execute("SET LOCAL maintenance_work_mem = '256MB'")
+        cursor.execute(";".join(indexes.values()))
+    with connection.cursor() as cursor:
+        cursor.execute("VACUUM ANALYZE registry_deadletter, registry_deadlettergroup, registry_grouphour")
+    DeadLetterSource.objects.filter(pk=source.pk).update(harvested=size)
+    newest = source.letters.filter(IS_OPEN)[:1_000]
+    payloads.store(source, [(letter, BrokerMessage("", build_body(letter.pk))) for letter in newest])
+    return source.pk
+
+
+def compare_pages(sizes: list[int]) -> None:
+    from django.test import Client
+    from django.urls import reverse
+
+    from registry.models import Person
+
+    client = Client()
+    client.force_login(Person.objects.get(username="ops"))
+    urls = {size: reverse("source", args=[fill_source(size)]) for size in sizes}
+    times: dict[int, list[float]] = {size: [] for size in sizes}
+    for _ in range(ROUNDS):
+        for size, url in urls.items():
+            started = time.perf_counter()
+            assert b"search=tenant" in client.get(url).content
+            times[size].append(time.perf_counter() - started)
+    for size in sizes:
+        ratio = median(times[size]) / median(times[sizes[0]])
+        print(f"The page with {size:,} messages takes {median(times[size]) * 1_000:.0f} ms: a ratio of {ratio:.2f}.")
+
+
+if __name__ == "__main__":
+    main()
