@@ -191,7 +191,7 @@ def test_discarding_the_copy_of_a_second_failure_spares_the_first(queue):
 
 
 def test_the_upgrade_links_twins_and_keeps_assignees(queue):
-    migration = import_module("registry.migrations.0130_queue_page")
+    migration = import_module("registry.migrations.0131_queue_page")
     first = letters.create_letter(queue.source, state="returned", mark="m", assignee=queue.person)
     letters.create_letter(queue.source, state="parked", mark="m", why=message_store.POSSIBLE_REPEAT)
     letters.create_letter(queue.source, state="parked", parent=first, root=first, redrive_count=3)
