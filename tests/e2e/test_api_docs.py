@@ -8,8 +8,16 @@ from typing import Any
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
+from api.openapi import build_description
+
 pytestmark = pytest.mark.browser
 Picture = Callable[[Page, str], None]
+
+
+@pytest.fixture(autouse=True)
+def _description_is_built() -> None:
+    """On a busy machine, that takes longer than a page is given to load."""
+    build_description()
 
 
 def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserContext, picture: Picture) -> None:
