@@ -126,6 +126,8 @@ TEMPLATES = [
         },
     },
 ]
+# PDF and Word print the console's page, also for the API, which doesn't import the console.
+CHAPTER_WRITER = "console.document.printing.chapters.write_chapters"
 
 # --- servers -----------------------------------------------------------------------------------------------------
 

@@ -45,6 +45,8 @@ class Sheet:
     changed_at: datetime | None = None
     """When the newer of two compared rounds was submitted."""
     is_for_review = False
+    is_on_paper = False
+    """Nothing is folded, and source texts and diagrams are left for `printing` to fill in."""
     is_editable = False
     is_draft = False
 

@@ -37,8 +37,7 @@ register.filter("shows_policy", contents.shows_policy)
 register.simple_tag(contents.list_interfaces)
 register.simple_tag(field_descriptions.render_descriptions, name="field_descriptions")
 register.simple_tag(tables.draw_row_buttons, name="row_buttons")
-register.simple_tag(diagrams.render_topology, name="topology_diagram")
-register.simple_tag(diagrams.render_saga, name="saga_diagram")
+register.simple_tag(diagrams.render_diagram, name="diagram")
 
 
 @register.simple_tag(takes_context=True, name="value")
@@ -154,7 +153,7 @@ def find_place(pointer: str, revision: Revision) -> str:
 
 @register.filter(name="pair_label")
 def format_pair_label(node: Node) -> str:
-    return node.label_in_block.replace(": ", " › ")
+    return node.label_in_block.replace(": ", ", ")
 
 
 @register.filter

@@ -49,6 +49,14 @@ def keep_indents(html: SafeString) -> SafeString:
     return SafeString(_INDENTED_STRING.sub(wrap, html))
 
 
+def format_code(text: str, language: str) -> str:
+    """Return the text that `highlight_code` shows."""
+    if language == "json":
+        with suppress(ValueError):
+            return _indent_json(text)
+    return text
+
+
 def _indent_json(text: str) -> str:
     """Raises ValueError. Pydantic is much faster, but only keeps the digits of whole numbers."""
     parsed = from_json(text.encode(), allow_inf_nan=False)

@@ -9,21 +9,19 @@ from registry.formats.exporters.saga import render_saga_svg
 from registry.formats.exporters.topology import render_topology_svg
 
 
-def render_topology(sheet: Sheet) -> SafeString:
+def draw_svg(sheet: Sheet, name: str) -> str:
+    """`name` is "topology" or "saga"."""
     systems, teams = map(sheet.names.get_by_slug, ("systems", "teams"))
-    return _add_frame("Topology", render_topology_svg(sheet.record, system_names=systems, team_names=teams))
+    if name == "topology":
+        return render_topology_svg(sheet.record, system_names=systems, team_names=teams)
+    return render_saga_svg(replace_names(sheet.record, ("saga.orchestrator", "saga.steps.*.service"), systems))
 
 
-def render_saga(sheet: Sheet) -> SafeString:
-    places = ("saga.orchestrator", "saga.steps.*.service")
-    return _add_frame("Saga", render_saga_svg(replace_names(sheet.record, places, sheet.names.get_by_slug("systems"))))
-
-
-def _add_frame(title: str, svg: str) -> SafeString:
+def render_diagram(sheet: Sheet, name: str) -> SafeString:
     return format_html(
         '<div class="diagram" id="{}-diagram" tabindex="0" role="group" '
         'aria-label="{} diagram, can be scrolled sideways">{}</div>',
-        title.lower(),
-        title,
-        SafeString(svg),
+        name,
+        name.capitalize(),
+        SafeString("" if sheet.is_on_paper else draw_svg(sheet, name)),
     )

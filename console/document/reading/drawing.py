@@ -89,7 +89,7 @@ class Drawing:
     def shows_everything(self) -> bool:
         """A review never folds a change, and in a first version everything is one."""
         sheet = self.sheet
-        if self.form or (sheet.is_for_review and sheet.before is None) or has_changes(self.node):
+        if self.form or sheet.is_on_paper or (sheet.is_for_review and sheet.before is None) or has_changes(self.node):
             return True
         return self.node.address in sheet.addresses_with_remarks
 
@@ -125,7 +125,7 @@ class Drawing:
         items = self.node.parent
         if self.form or not items or not self.node.block.folds_in_long_list or len(items.children) <= MAX_OPEN_ITEMS:
             return False
-        if self.node.change or self.node.moved_from:
+        if self.node.change or self.node.moved_from or self.sheet.is_on_paper:
             return False
         return not self._is_wished()
 

@@ -93,6 +93,8 @@ def _draw_change(drawing: Drawing, node: Node) -> SafeString:
 
 
 def _draw_content(drawing: Drawing, node: Node) -> SafeString:
+    if node.spec.kind == "code" and drawing.sheet.is_on_paper:
+        return SafeString()
     if node.spec.language == "markdown":
         return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.stored_files))
     if node.spec.kind == "code":

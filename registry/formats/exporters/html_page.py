@@ -59,7 +59,8 @@ def _insert_notes(body: str, record: DesignRecord, files: Mapping[str, bytes]) -
 
     def render(mark: re.Match[str]) -> str:
         note = record.notes[int(mark[1]) - 1]
-        return render_note(note.text or "", addresses, heading_level=4 if note.section else 3)
+        level = 4 if note.section else 3
+        return render_note(note.text or "", addresses, heading_level=5 if note.about else level)
 
     return _END_OF_NOTE.sub(render, body)
 

@@ -3,13 +3,15 @@
 from dataclasses import dataclass
 from datetime import UTC
 
+from django.conf import settings
+from django.utils.module_loading import import_string
+
 from registry.design.record import DesignRecord
 from registry.formats.exporters import CannotExport, Exporter, File
 from registry.formats.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
 from registry.formats.importers.descriptions.type_names import index_type_names
 from registry.models import (
     AttachedFile,
-    CustomField,
     Description,
     Organisation,
     Review,
@@ -17,7 +19,6 @@ from registry.models import (
     Role,
     SignOff,
     System,
-    Team,
     Version,
 )
 from registry.models.review.reviews import list_document_roles
@@ -89,6 +90,8 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
             for past_revision in past_revisions
         ),
         load_material=_load_material,
+        # Its libraries are large, and only PDF and Word need them.
+        write_chapters=lambda *content: import_string(settings.CHAPTER_WRITER)(*content),
         load_type_names=lambda: _load_type_names(revision),
         signatures=tuple(row for role in list_document_roles(review) for row in _build_signature_rows(role, sign_offs)),
     )
@@ -106,13 +109,10 @@ def _load_type_names(revision: Revision) -> dict[frozenset[str], str]:
 def _load_material(record: DesignRecord) -> Material:
     organisation = Organisation.objects.select_related("logo").first() or Organisation()
     systems = System.objects.filter(slug__in=[party.system for party in record.parties])
-    teams = Team.objects.filter(slug__in=[party.team for party in record.parties])
     return Material(
         organisation=organisation.name,
         logo=bytes(organisation.logo.content) if organisation.logo else b"",
         system_names=dict(systems.values_list("slug", "name")),
-        team_names=dict(teams.values_list("slug", "name")),
-        field_names=dict(CustomField.objects.values_list("slug", "name")),
         files=load_attachments(record),
     )
 

@@ -4,19 +4,22 @@ Information that the template does not provide for is added in further columns a
 restores the complete record.
 """
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import chain
 
 from registry.design.record import DesignRecord
 
+from ..printing.blocks import Block
 from .cells import RawMarkdown, join_list, write_heading, write_lines, write_table
 from .contracts import write_contracts
-from .notes import write_answers, write_attachments, write_notes
+from .notes import ChapterEnd, Piece, insert_notes, write_answers, write_attachments
 from .sections import write_consistency, write_events, write_monitoring, write_overview, write_testing, write_topology
 
 EXPORT_MARK = "<!-- Exported by Integration Registry -->"
 """Tells an import that the cover, history, approvals and diagrams were generated, and need no note."""
+ChapterWriter = Callable[[DesignRecord, Mapping[str, bytes], Mapping[frozenset[str], str]], Iterable[Block]]
+"""Takes a record, its attached files and the names of its types."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,8 +50,6 @@ class Material:
     organisation: str = ""
     logo: bytes = b""
     system_names: Mapping[str, str] = field(default_factory=dict)
-    team_names: Mapping[str, str] = field(default_factory=dict)
-    field_names: Mapping[str, str] = field(default_factory=dict)
     files: Mapping[str, bytes] = field(default_factory=dict)
 
 
@@ -68,33 +69,35 @@ class Cover:
     load_material: Callable[[DesignRecord], Material] = field(default=lambda record: Material(), compare=False)
     load_type_names: Callable[[], Mapping[frozenset[str], str]] = field(default=dict, compare=False)
     """Returns the names of the schemas in the API descriptions, by the names of their fields."""
+    write_chapters: ChapterWriter | None = field(default=None, compare=False)
+    """Returns the chapters of the page that people sign. PDF and Word need it."""
 
 
 def write_markdown(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, ending with a newline."""
-    blocks = chain(
+    pieces = chain[Piece](
         _write_cover(record, cover),
         write_overview(record, cover.name),
-        write_notes(record, "overview"),
+        [ChapterEnd("overview")],
         write_topology(record),
-        write_notes(record, "topology"),
+        [ChapterEnd("topology")],
         write_contracts(record),
-        write_notes(record, "contracts"),
+        [ChapterEnd("contracts")],
         write_events(record),
-        write_notes(record, "events"),
+        [ChapterEnd("events")],
         write_consistency(record),
-        write_notes(record, "consistency"),
+        [ChapterEnd("consistency")],
         write_testing(record),
-        write_notes(record, "testing"),
+        [ChapterEnd("testing")],
         write_monitoring(record),
-        write_notes(record, "monitoring"),
-        write_notes(record, None),
+        [ChapterEnd("monitoring")],
+        [ChapterEnd(None)],
         write_answers(record),
         write_attachments(record),
         _write_approval(cover),
         [EXPORT_MARK],
     )
-    return "\n\n".join(block for block in blocks if block) + "\n"
+    return "\n\n".join(filter(None, insert_notes(record, list(pieces)))) + "\n"
 
 
 def _write_cover(record: DesignRecord, cover: Cover) -> Iterator[str]:

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import chain
 from typing import Any
 
 from registry.design.fields.specs import get_specs
@@ -38,21 +37,22 @@ from .cells import (
     write_lines,
     write_table,
 )
+from .notes import BlockEnd, Piece, locate_items
 
 STRATEGIES = {"exponential": "Exponential backoff", "fixed": "Fixed delay", "explicit": "Explicit delays"}
 _HEADER_NAME = re.compile(r"[A-Za-z0-9!#$%&'+.^_~-]+")
 
 
-def write_contracts(record: DesignRecord) -> Iterator[str]:
+def write_contracts(record: DesignRecord) -> Iterator[Piece]:
     """Write the section, with a dash if there are no contracts."""
     yield write_heading(2, "3. Service Contracts")
-    for number, contract in enumerate(record.contracts, 1):
+    for number, (contract, pointer) in enumerate(locate_items(record.contracts, "contracts"), 1):
         yield write_heading(3, f"3.{number} Integration: ", contract.name, with_name=True)
-        yield from _write_contract(contract)
+        yield from _write_contract(contract, pointer)
     yield "" if record.contracts else UNSTATED
 
 
-def _write_contract(contract: Contract) -> Iterator[str]:
+def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
     yield write_lines(
         ("Protocol", labels.format_protocol(contract)),
         ("Direction", RawMarkdown(f"{escape(contract.consumer)} → {escape(contract.provider)}")),
@@ -69,18 +69,23 @@ def _write_contract(contract: Contract) -> Iterator[str]:
         ("Max data loss", format_iso_duration(contract.rpo)),
         *list_plain_values(contract),
     )
-    yield from _write_definition(contract.definition)
+    yield BlockEnd(pointer)
+    yield from _write_definition(contract.definition, f"{pointer}.definition")
     yield from _write_authentication(contract.authentication)
+    yield BlockEnd(f"{pointer}.authentication")
     if contract.base_urls:
         yield write_heading(4, "Base URLs")
         yield write_table(
             ("Environment", "URL"), [(base_url.environment, base_url.url) for base_url in contract.base_urls]
         )
-    yield from chain.from_iterable(_write_operation(operation) for operation in contract.operations)
+    for operation, operation_pointer in locate_items(contract.operations, f"{pointer}.operations"):
+        yield from _write_operation(operation)
+        yield BlockEnd(operation_pointer)
     yield write_heading(4, "Error Handling")
     rows = [(row.status, row.code, format_choice(row.action), row.notes) for row in contract.errors]
     yield write_table(("HTTP Status", "Error Code", "Consumer Action"), rows, optional=("Notes",))
-    yield from _write_policy(contract.policy)
+    yield BlockEnd(f"{pointer}.errors")
+    yield from _write_policy(contract.policy, f"{pointer}.policy")
 
 
 def _format_idempotency(contract: Contract) -> RawMarkdown:
@@ -112,16 +117,17 @@ def _write_authentication(authentication: Authentication) -> Iterator[str]:
     yield write_table(("Method", "Details"), [*rows, *(row for row in optional_rows if row[1])])
 
 
-def _write_definition(definition: Definition) -> Iterator[str]:
+def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
     yield from write_fence("proto", definition.proto, "Service definition")
     yield from write_fence("graphql", definition.graphql, "GraphQL schema")
-    for frame in definition.frames:
+    for frame, frame_pointer in locate_items(definition.frames, f"{pointer}.frames"):
         caption = f"**Frame {escape(frame.name)}**, sent by the {escape(frame.sent_by)}"
         if frame.channel:
             caption += f", on the channel {escape(frame.channel)}"
         yield caption
         yield from write_fence("json", frame.body_schema, "Schema")
         yield from write_fence("json", frame.example, "Example")
+        yield BlockEnd(frame_pointer)
     elsewhere = ("proto", "graphql", "frames", "message_headers", "columns")
     names = [name for name in Definition.model_fields if name not in elsewhere]
     yield write_bullets(*((labels.format_field(name), getattr(definition, name)) for name in names))
@@ -133,6 +139,7 @@ def _write_definition(definition: Definition) -> Iterator[str]:
             (column.name, column.type, _format_required(column), column.description) for column in definition.columns
         ]
         yield write_table(("Column", "Type", "Required", "Description"), columns)
+    yield BlockEnd(pointer)
 
 
 def _write_operation(operation: Operation) -> Iterator[str]:
@@ -187,17 +194,24 @@ def _is_plain(header: Header) -> bool:
     return bool(_HEADER_NAME.fullmatch(header.name or "")) and not PLACEHOLDER.search(value) and "\r" not in value
 
 
-def _write_policy(policy: Policy) -> Iterator[str]:
+def _write_policy(policy: Policy, pointer: str) -> Iterator[Piece]:
     yield from _write_retry(policy.retry, policy.retry_budget)
+    yield BlockEnd(f"{pointer}.retry")
+    yield BlockEnd(f"{pointer}.retry_budget")
     yield from _write_breaker(policy.circuit_breaker)
+    yield BlockEnd(f"{pointer}.circuit_breaker")
     yield from _write_limits(policy.rate_limit)
+    yield BlockEnd(f"{pointer}.rate_limit")
     yield from _write_timeouts(policy.timeouts)
-    for operation_policy in policy.operations:
+    yield BlockEnd(f"{pointer}.timeouts")
+    for operation_policy, own_pointer in locate_items(policy.operations, f"{pointer}.operations"):
         yield from _write_operation_policy(operation_policy)
-    for overrides in policy.environments:
+        yield BlockEnd(own_pointer)
+    for overrides, own_pointer in locate_items(policy.environments, f"{pointer}.environments"):
         yield write_heading(4, "Different in ", overrides.environment, with_name=True)
         parts = ((name, getattr(overrides, name)) for name in LIVE_PARTS)
         yield write_table(("Setting", "Value"), [row for name, part in parts for row in _list_overrides(name, part)])
+        yield BlockEnd(own_pointer)
 
 
 def _write_operation_policy(overrides: OperationPolicy) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from itertools import chain, groupby
+from itertools import groupby
 
 from registry.design.definitions.envelopes import has_whole_envelope
 from registry.design.record import DesignRecord, labels
@@ -30,6 +30,7 @@ from .cells import (
     write_lines,
     write_table,
 )
+from .notes import BlockEnd, Piece, locate_items
 
 SIGNS = {"above": ">", "below": "<", "equals": "=="}
 SIDES = {"consumer": "Consumer (caller)", "provider": "Provider (server)"}
@@ -37,7 +38,7 @@ KINDS = {"happy": "Happy path", "error": "Error scenarios", None: "Other scenari
 GUARANTEES = {"strict": "Strict order", "best_effort": "Best-effort", "none": "No ordering"}
 
 
-def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
+def write_overview(record: DesignRecord, name: str) -> Iterator[Piece]:
     """Section 1: the overview and the service levels."""
     section = record.overview
     sla = record.sla
@@ -59,12 +60,15 @@ def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
         *list_plain_values(sla),
         *list_plain_values(section),
     )
+    yield BlockEnd("overview")
+    yield BlockEnd("sla")
     yield "**Parties:**"
     rows = [
         (SIDES.get(party.role or ""), party.system, party.team, party.contact, party.company)
         for party in record.parties
     ]
     yield write_table(("Party", "System", "Team", "Contact"), rows, optional=("Company",))
+    yield BlockEnd("parties")
     if section.links:
         yield write_heading(4, "Links")
         yield write_table(
@@ -73,22 +77,26 @@ def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
     if section.custom_fields:
         yield write_heading(4, "Custom fields")
         yield write_table(("Custom field", "Value"), [(field.name, field.value) for field in section.custom_fields])
+        yield BlockEnd("overview.custom_fields")
 
 
-def write_topology(record: DesignRecord) -> Iterator[str]:
+def write_topology(record: DesignRecord) -> Iterator[Piece]:
     """Section 2: the topology diagram and its names."""
     yield write_heading(2, "2. Integration Topology Diagram")
     yield from write_fence("mermaid", write_topology_mermaid(record))
     names = type(record.topology).model_fields
     yield write_bullets(*((labels.format_field(name), getattr(record.topology, name)) for name in names))
+    yield BlockEnd("topology")
 
 
-def write_events(record: DesignRecord) -> Iterator[str]:
+def write_events(record: DesignRecord) -> Iterator[Piece]:
     """Section 4: events, topics, ordering and deduplication."""
     yield write_heading(2, "4. Event-Driven Integrations")
     has_plain_events = any(event.envelope == "none" for event in record.events)
     yield write_heading(3, "4.1 Event Schemas" if has_plain_events else "4.1 Event Schemas (CloudEvents 1.0)")
-    yield from chain.from_iterable(_write_event(event) for event in record.events)
+    for event, pointer in locate_items(record.events, "events"):
+        yield from _write_event(event)
+        yield BlockEnd(pointer)
     yield "" if record.events else UNSTATED
     yield write_heading(3, "4.2 Topics / Queues")
     topics = [
@@ -108,12 +116,14 @@ def write_events(record: DesignRecord) -> Iterator[str]:
     yield write_table(
         ("Topic/Queue", "Partitions", "Retention", "Consumers", "Producer"), topics, optional=optional_columns
     )
+    yield BlockEnd("topics")
     yield write_heading(3, "4.3 Ordering Guarantees")
     order = [
         (ordering.topic, GUARANTEES.get(ordering.guarantee or ""), ordering.scope, ordering.notes)
         for ordering in record.ordering
     ]
     yield write_table(("Integration", "Ordering", "Scope", "Notes"), order)
+    yield BlockEnd("ordering")
     yield write_heading(3, "4.4 Idempotency Strategy")
     deduplication = record.deduplication
     yield write_lines(("Deduplication window", format_iso_duration(deduplication.window)))
@@ -121,6 +131,7 @@ def write_events(record: DesignRecord) -> Iterator[str]:
         ("Strategy", format_choice(deduplication.strategy)),
         *list_plain_values(deduplication),
     )
+    yield BlockEnd("deduplication")
 
 
 def _write_event(event: Event) -> Iterator[str]:
@@ -148,7 +159,7 @@ def _write_event(event: Event) -> Iterator[str]:
     yield from write_fence("protobuf", event.proto_schema, "Protobuf schema")
 
 
-def write_consistency(record: DesignRecord) -> Iterator[str]:
+def write_consistency(record: DesignRecord) -> Iterator[Piece]:
     """Section 5: consistency requirements and the saga."""
     yield write_heading(2, "5. Data Consistency Patterns")
     yield write_heading(3, "5.1 Consistency Model")
@@ -157,33 +168,39 @@ def write_consistency(record: DesignRecord) -> Iterator[str]:
         ("Model", format_choice(model.model)), ("Acceptable lag", format_quantity(model.max_lag_seconds, "s"))
     )
     yield write_bullets(*list_plain_values(model))
+    yield BlockEnd("consistency")
     yield write_heading(3, "5.2 Saga Pattern")
     if record.saga == Saga():
         yield UNSTATED
+        yield BlockEnd("saga")
         return
     yield write_bullets(*list_plain_values(record.saga))
     yield from write_fence("mermaid", write_saga_mermaid(record))
     yield "**Compensation strategies:**"
     rows = [(step.name, step.compensation, step.notes, step.service, step.action) for step in record.saga.steps]
     yield write_table(("Step", "Compensation", "Notes"), rows, optional=("Service", "Action"))
+    yield BlockEnd("saga")
 
 
-def write_testing(record: DesignRecord) -> Iterator[str]:
+def write_testing(record: DesignRecord) -> Iterator[Piece]:
     """Section 6: contract tests, environments and scenarios."""
     section = record.testing
     yield write_heading(2, "6. Integration Testing Strategy")
     yield write_heading(3, "6.1 Contract Testing (Pact)")
     yield _write_pact(section.pact)
+    yield BlockEnd("testing.pact")
     yield write_heading(3, "6.2 Integration Test Environments")
     environments = [
         (environment.name, environment.purpose, environment.trigger) for environment in section.environments
     ]
     yield write_table(("Environment", "Purpose", "Trigger"), environments)
+    yield BlockEnd("testing.environments")
     yield write_heading(3, "6.3 Test Scenarios")
     for kind, scenarios in groupby(section.scenarios, lambda scenario: scenario.kind):
         yield f"**{KINDS[kind]}:**"
         yield "\n".join(_write_scenario(scenario) for scenario in scenarios)
     yield "" if section.scenarios else UNSTATED
+    yield BlockEnd("testing.scenarios")
 
 
 def _write_pact(pact: Pact) -> str:
@@ -202,7 +219,7 @@ def _write_scenario(scenario: Scenario) -> str:
     return f"- {title} — {escape(scenario.expected)}{verified}"
 
 
-def write_monitoring(record: DesignRecord) -> Iterator[str]:
+def write_monitoring(record: DesignRecord) -> Iterator[Piece]:
     """Section 7: metrics, tracing and alert routes."""
     section = record.monitoring
     yield write_heading(2, "7. Monitoring & Alerting")
@@ -212,12 +229,17 @@ def write_monitoring(record: DesignRecord) -> Iterator[str]:
         for metric in section.metrics
     ]
     yield write_table(("Metric", "Type", "Alert Condition", "Severity"), metrics)
+    yield BlockEnd("monitoring.metrics")
     yield write_heading(3, "7.2 Distributed Tracing")
     yield _write_tracing(section.tracing)
+    yield BlockEnd("monitoring.tracing")
     yield write_heading(3, "7.3 Alert Routing")
     routes = [(route.condition, _format_route(route), route.escalation) for route in section.alert_routes]
     yield write_table(("Condition", "Alert Channel", "Escalation"), routes)
+    yield BlockEnd("monitoring.alert_routes")
     yield write_bullets(("Automatic roll-back", {True: "yes", False: "no", None: None}[section.roll_back_on_alert]))
+    if section.roll_back_on_alert is not None:
+        yield BlockEnd("monitoring")
 
 
 _AMBIGUOUS_IN_UNIT = r"(?<!\S)(?:for|over|during)(?!\S)|^(?:[\d.,'’_]|[kKM](?![A-Za-z]))"

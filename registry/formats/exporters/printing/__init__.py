@@ -1,1 +1,1 @@
-"""The document for a partner, as PDF and Word. It is written for readers: it has no empty parts and no raw schemas."""
+"""Typesets the page of a record as PDF and Word. Its chapters come from the console, through the cover."""

@@ -18,6 +18,7 @@ class Run(NamedTuple):
 
 
 Cell = list[Run]
+PAIR_WIDTHS = [0.28, 0.72]
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +37,8 @@ class Block:
     size: tuple[float, float] = (0, 0)
     """The width and height of a picture in millimetres."""
     is_landscape: bool = False
+    keeps_with_next: bool = False
+    """Whether it stays on the page of the block that follows it."""
 
 
 def to_cell(text: str, *, is_code: bool = False) -> Cell:
@@ -46,13 +49,21 @@ def join_runs(cell: Cell) -> str:
     return "".join(run.text for run in cell)
 
 
+def trim_runs(runs: Cell) -> Cell:
+    filled = [index for index, run in enumerate(runs) if run.text.strip()]
+    cell = [run for run in runs[filled[0] : filled[-1] + 1] if run.text] if filled else []
+    if cell:
+        cell[0] = cell[0]._replace(text=cell[0].text.lstrip())
+        cell[-1] = cell[-1]._replace(text=cell[-1].text.rstrip())
+    return cell
+
+
 def build_heading(level: int, title: str) -> Block:
     return Block("heading", reveal_hidden(title), level=level)
 
 
 def build_paragraph(text: str, *, is_caption: bool = False) -> Block:
-    """A caption stays on the page of what follows it."""
-    return Block("paragraph", rows=[[[Run(reveal_hidden(text), is_bold=is_caption)]]], level=int(is_caption))
+    return Block("paragraph", rows=[[[Run(reveal_hidden(text), is_bold=is_caption)]]], keeps_with_next=is_caption)
 
 
 def build_code(text: str) -> Block:
@@ -62,7 +73,7 @@ def build_code(text: str) -> Block:
 def build_pairs(pairs: Iterable[tuple[str, str]]) -> Iterator[Block]:
     """Yield a table of those labels that have a value, if any do."""
     if rows := [[to_cell(label), to_cell(text)] for label, text in pairs if text]:
-        yield Block("pairs", rows=rows, widths=[0.28, 0.72])
+        yield Block("pairs", rows=rows, widths=PAIR_WIDTHS)
 
 
 def build_table(head: Sequence[Cell], rows: Sequence[Sequence[Cell]]) -> Iterator[Block]:
@@ -83,10 +94,3 @@ def compute_widths(rows: list[list[Cell]]) -> list[float]:
         longest_text = min(max(map(len, texts)), 150)
         needs.append(3 + max(min(longest_word, 28), 4 * longest_text**0.5 if longest_text > 16 else longest_text))
     return [need / sum(needs) for need in needs]
-
-
-def under_heading(heading: Block, content: Iterable[Block]) -> Iterator[Block]:
-    """Yield a heading with its content, or nothing if there is none."""
-    if blocks := list(content):
-        yield heading
-        yield from blocks

@@ -9,9 +9,15 @@ from registry.design.definitions.named_types import NamedTypes
 from registry.design.definitions.properties import Row, Table
 from registry.design.record import DesignRecord, pointers
 
-from .blocks import Block, Cell, Run, build_code, build_paragraph, build_table, to_cell
+from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, build_table, to_cell
 
 WIDTHS = [0.24, 0.2, 0.56]
+SHORTENED = (
+    "Descriptions of fields are shortened to their first sentence, and long examples beside them are left out. "
+    "The exports for other tools contain them in full."
+)
+MAX_WHOLE_LENGTH = 100_000
+"""Schemas and examples with more characters in all would fill hundreds of pages."""
 MAX_EXAMPLE_LINES = 25
 MAX_DESCRIPTION_LENGTH = 160
 _SENTENCE_END = re.compile(r"(?<!e\.g)(?<!i\.e)\.\s+(?=[A-Z*>-])|\n\s*\n")
@@ -22,33 +28,39 @@ class BodyWriter:
     """Remembers the bodies that were printed, so that each appears once."""
 
     def __init__(self, record: DesignRecord, type_names: Mapping[frozenset[str], str]) -> None:
-        parts = (part for _, part in pointers.walk(record) if isinstance(part, WITH_JSON))
-        self.types = NamedTypes((schema for part in parts if (schema := get_body(part).schema)), type_names)
+        bodies = [get_body(part) for _, part in pointers.walk(record) if isinstance(part, WITH_JSON)]
+        self.types = NamedTypes((body.schema for body in bodies if body.schema), type_names)
         self.places: dict[Table, str] = {}
+        self.may_shorten = sum(len(body.schema or "") + len(body.example or "") for body in bodies) > MAX_WHOLE_LENGTH
         self.is_shortened = False
 
-    def write(self, caption: str, owner: str, schema: str | None, example: str | None) -> Iterator[Block]:
-        """`owner` names the operation or event, for later bodies that are the same."""
-        table = self.types.build_table(schema) if schema else Table()
-        if table.rows and table in self.places:
-            yield Block("paragraph", rows=[[[Run(f"{caption}: ", is_bold=True), *to_cell(self.places[table])]]])
-        elif table.rows:
-            self.places[table] = f"as in {owner} ({caption.lower()})."
-            yield build_paragraph(caption, is_caption=True)
+    def write_fields(self, schema: str, place: str) -> Iterator[Block]:
+        """`place` names the body, for later ones that are the same."""
+        table = self.types.build_table(schema)
+        if not table.rows:
+            yield build_paragraph("Its schema names no fields.")
+        elif table in self.places:
+            yield build_paragraph(f"The fields are those of {self.places[table]}.")
+        else:
+            self.places[table] = place
             yield from self._write_table(table)
-        elif schema:
-            yield build_paragraph(f"{caption}: its schema names no fields.")
-        # Without a table of fields, the example is all that describes the body.
-        if example and (not table.rows or example.count("\n") < MAX_EXAMPLE_LINES):
-            yield build_paragraph("Example" if schema else f"{caption}: example", is_caption=True)
-            yield build_code(example)
-        elif example:
-            self.is_shortened = True
 
-    def write_types(self) -> Iterator[Block]:
+    def write_example(self, example: str, schema: str | None) -> Iterator[Block]:
+        """Without a table of fields, the example is all that describes the body."""
+        is_long = self.may_shorten and example.count("\n") >= MAX_EXAMPLE_LINES
+        if is_long and schema and self.types.build_table(schema).rows:
+            self.is_shortened = True
+        else:
+            yield build_code(example)
+
+    def write_appendix(self) -> Iterator[Block]:
+        if self.types.tables:
+            yield build_heading(1, "Data types")
         for name, table in sorted(self.types.tables.items()):
             yield build_paragraph(name, is_caption=True)
             yield from self._write_table(table)
+        if self.is_shortened:
+            yield build_paragraph(SHORTENED)
 
     def _write_table(self, table: Table) -> Iterator[Block]:
         head = [to_cell(label) for label in ("Field", "Type", "Description")]
@@ -61,10 +73,12 @@ class BodyWriter:
         name = to_cell("\N{EM SPACE}" * row.depth + row.name)
         type_ = [*to_cell(row.type), *([Run(", required", is_bold=True)] if row.is_required else [])]
         limits = row.range[:1].upper() + row.range[1:]
-        return [name, type_, to_cell(" ".join(filter(None, (self._shorten(row.doc), limits))))]
+        return [name, type_, to_cell("\n".join(filter(None, (self._shorten(row.doc), limits))))]
 
     def _shorten(self, description: str) -> str:
-        """Return the first sentence, without Markdown."""
+        """In a long document, return only the first sentence, without Markdown."""
+        if not self.may_shorten:
+            return description.strip()
         first, *others = _SENTENCE_END.split(description.strip()[:2_000], maxsplit=1)
         text = " ".join(_MARKDOWN.sub(lambda match: match[1] or "", first).split()).rstrip(".")
         self.is_shortened |= bool(others) or len(text) > MAX_DESCRIPTION_LENGTH

@@ -12,7 +12,10 @@
 )
 #show heading: set block(above: 1.5em, below: 0.8em)
 #show heading.where(level: 1): set text(16pt, accent)
-#show heading.where(level: 2): set text(13pt)
+#show heading.where(level: 2): set text(13.5pt)
+#show heading.where(level: 3): set text(12pt)
+#show heading.where(level: 4): set text(accent)
+#set par(spacing: 0.9em)
 // This font comes with Typst. Among the system's fonts, it may choose one that lacks the empty box.
 #show regex("[☐☑☒]"): set text(font: "DejaVu Sans Mono")
 #show link: set text(accent)
@@ -66,8 +69,6 @@
   set text(if head.len() > 7 { 7.5pt } else { 8.5pt })
   set table(fill: (_, row) => if row == 0 { wash })
   breaking(calc.max(10, calc.min(28, calc.quo(90, head.len()))), table(columns: columns(part), table.header(..head.map(strong)), ..body.flatten()))
-} else if part.level == 1 {
-  block(sticky: true, below: 0.6em, breaking(60, runs(part.rows.first().first())))
 } else {
   let cell = part.rows.first().first()
   directed(cell, breaking(60, par(styled-runs(cell))))
@@ -92,6 +93,8 @@
   let previous = content.blocks.at(index - 1)
   if part.is_landscape {
     page(flipped: true, { if index > 0 and previous.kind == "heading" { print(previous) }; print(part) })
+  } else if part.keeps_with_next and part.kind != "heading" {
+    block(sticky: true, breakable: false, width: 100%, print(part))
   } else if part.kind != "heading" or not is-landscape(index + 1) {
     print(part)
   }

@@ -12,7 +12,7 @@ from registry.formats.html_tables import list_rows, read_number
 
 from ..note_html import MERMAID_CLASS, render_note
 from . import pictures
-from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, compute_widths, join_runs
+from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, compute_widths, join_runs, trim_runs
 
 HEADINGS = ("h1", "h2", "h3", "h4", "h5", "h6")
 CONTAINERS = ("p", "div", "blockquote", "details", "summary", "dl", "dt", "dd", "hr")
@@ -54,7 +54,7 @@ class NoteWriter:
                 yield from self._write_children(child, level, depth, marker)
                 marker = ""
                 continue
-            if cell := _trim(runs):
+            if cell := trim_runs(runs):
                 yield Block("item", marker, [[cell]], depth) if depth else Block("paragraph", rows=[[cell]])
                 marker = ""
             yield from self._write_pictures(run.url for run in runs if run.url.startswith(_FILE))
@@ -108,16 +108,8 @@ def _collect_runs(node: PageElement, style: Run = PLAIN, depth: int = 0) -> Cell
     return [*runs, Run("\n")] if node.name in (*CONTAINERS, "li", "tr") else runs
 
 
-def _trim(runs: Cell) -> Cell:
-    filled = [index for index, run in enumerate(runs) if run.text.strip()]
-    cell = [run for run in runs[filled[0] : filled[-1] + 1] if run.text] if filled else []
-    if cell:
-        cell[0] = cell[0]._replace(text=cell[0].text.lstrip())
-    return cell
-
-
 def _write_table(table: Tag) -> Iterator[Block]:
     if caption := table.find("caption"):
         yield build_paragraph(caption.get_text(), is_caption=True)
-    if rows := [[_trim(_collect_runs(cell)) if cell else [] for cell in row] for row in list_rows(table)]:
+    if rows := [[trim_runs(_collect_runs(cell)) if cell else [] for cell in row] for row in list_rows(table)]:
         yield Block("table", rows=rows, widths=compute_widths(rows))

@@ -123,7 +123,8 @@ def _add_block(document: WordDocument, block: Block, number: int) -> None:
             heading._p.append(_build_element("bookmarkStart", id=str(number), name=f"_Toc{number}"))
             heading._p.append(_build_element("bookmarkEnd", id=str(number)))
         case "code":
-            document.add_paragraph(_to_xml_text(block.text), CODE_STYLE)
+            paragraph = document.add_paragraph(_to_xml_text(block.text), CODE_STYLE)
+            paragraph.paragraph_format.keep_with_next = block.keeps_with_next
         case "picture":
             _add_picture(document, block)
         case "table" | "pairs":
@@ -135,7 +136,7 @@ def _add_block(document: WordDocument, block: Block, number: int) -> None:
             _add_runs(paragraph, block.rows[0][0])
         case _:
             paragraph = document.add_paragraph()
-            paragraph.paragraph_format.keep_with_next = bool(block.level)
+            paragraph.paragraph_format.keep_with_next = block.keeps_with_next
             _add_runs(paragraph, block.rows[0][0])
 
 
@@ -174,11 +175,13 @@ def _add_table(document: WordDocument, block: Block) -> None:
             paragraph.paragraph_format.line_spacing = 1
             styled_runs = [run._replace(is_bold=True) for run in runs] if is_head else runs
             _add_runs(paragraph, styled_runs, size=Pt(7 if len(cells) > 7 else 8.5))
-            if is_head:
+            if is_head or block.keeps_with_next:
                 paragraph.paragraph_format.keep_with_next = True
+            if is_head:
                 cell._tc.get_or_add_tcPr().append(_build_element("shd", val="clear", fill=HEAD_COLOR))
     spacer = document.add_paragraph().paragraph_format
     spacer.space_after, spacer.line_spacing = Pt(0), Pt(8)
+    spacer.keep_with_next = block.keeps_with_next
 
 
 def _add_runs(paragraph: Paragraph, runs: Cell, size: Pt | None = None) -> None:

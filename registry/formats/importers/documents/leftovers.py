@@ -21,7 +21,9 @@ _BLANK = re.compile(r"\s*(?:-{3,}|={3,}|\*{3,}|_{3,})?\s*")
 _LINK_DEFINITION = re.compile(r"^\[([^\]\n]{1,200})\]:[ \t]*\S.*", re.MULTILINE)
 _LABEL = re.compile(r"\[([^\[\]\n]{1,200})\]")
 _INDENTED_START = re.compile(r"\A(?: {4}|\t)(?!\s*(?:[-*+]|\d+[.)]) ).*(?:\n+(?: {4}|\t).*)*")
-_EXPORTED_NOTE = re.compile(r"<!-- (note (\d{1,3})-[0-9a-f]{8})(?: in (\w{1,20}))?(?: about (\S+))? -->")
+_EXPORTED_NOTE = re.compile(
+    r"<!-- (note (\d{1,3})-[0-9a-f]{8})(?: in (\w{1,20}))?(?: (about|below) (\S+))?( untitled)? -->"
+)
 
 
 @dataclass(eq=False, repr=False, slots=True)
@@ -153,9 +155,11 @@ def take_exported_notes(lines: list[str]) -> Iterator[tuple[int, int, str | None
         match = _EXPORTED_NOTE.fullmatch(line)
         end = ends.get(f"<!-- end of {match[1]} -->", 0) if match else 0
         if match and end > start:
-            heading, _, text = "\n".join(lines[start + 1 : end]).strip().partition("\n")
+            _, number, section, relation, about, untitled = match.groups("")
+            heading, text = "", "\n".join(lines[start + 1 : end]).strip()
             lines[start : end + 1] = [""] * (end + 1 - start)
-            about = unquote(match[4] or "")
-            if about and text.lstrip().startswith("**About"):
+            if relation != "below" or not untitled:
+                heading, _, text = text.partition("\n")
+            if relation == "about" and text.lstrip().startswith("**About"):
                 text = text.lstrip().partition("\n")[2]
-            yield int(match[2]), start + 1, match[3], about, heading, text
+            yield int(number), start + 1, section or None, unquote(about), "" if untitled else heading, text

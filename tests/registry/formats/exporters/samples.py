@@ -2,12 +2,13 @@
 
 from functools import cache
 
+from console.document.printing.chapters import write_chapters
 from registry.demo import files
 from registry.design.record import documents
 from registry.formats import exporters
 from registry.formats.exporters.markdown import Cover
 
-COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders")
+COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders", write_chapters=write_chapters)
 
 
 @cache

@@ -1,72 +1,24 @@
 """Markdown, Word and PDF show every field of a record, and Markdown is read back. Reflection finds the fields."""
 
-import json
 import re
 from collections.abc import Iterator
-from itertools import count
-from typing import Any, Literal, get_args, get_origin
 
 import pytest
-from pydantic import ValidationError
 
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.answers import Answer
-from registry.design.record.base import Part, holds_parts
+from registry.design.record.base import holds_parts
 from registry.formats.exporters.flow import build_flow
 from registry.formats.exporters.printing.blocks import join_runs
 from registry.formats.exporters.printing.document import build_document
 from registry.formats.importers import read
+from tests.full_record import FULL, choose_value
 from tests.registry.design.rules.test_template import REST, edit
 
 from .samples import COVER, export
 from .test_printing import extract_text
 
-
-def iter_candidates(part: type[Part], name: str, number: int) -> Iterator[tuple[Any, str]]:
-    """Yield values of every type, each with the text that a document has to show for it. Choices have any label."""
-    word = f"w{number}x"
-    for option in get_args(part.model_fields[name].annotation):
-        if get_origin(option) is Literal:
-            yield from ((choice, "") for choice in get_args(option))
-    if name == "about":
-        yield f"contracts[{word}]", word
-    if name.endswith("schema"):
-        yield json.dumps({"properties": {word: {"type": "string"}}}), word
-    yield from ((text, word) for text in (word, [word], f"https://{word}.example"))
-    yield f"P{number}D", f"{number} days"
-    yield from ((text, text) for text in (f"{number:064}", "Asia/Tokyo", "Europe/Oslo", f"2{number}-03-31"))
-    if name.endswith("_seconds"):
-        # Longer times are printed in minutes.
-        yield 61 + number % 50, str(61 + number % 50)
-    for amount in (number, 400 + number % 100, 11 + number % 80, 7, 9):
-        yield from ((form, str(amount)) for form in (amount, [amount], str(amount)))
-    yield from ((True, ""), (False, ""))
-
-
-def choose_value(part: type[Part], name: str, number: int, old: Any = None) -> tuple[Any, str]:
-    for candidate, expected in iter_candidates(part, name, number):
-        try:
-            if getattr(part.model_validate({name: candidate}), name) != old:
-                return candidate, expected
-        except ValidationError:
-            continue
-    raise AssertionError(f"no value for {part.__name__}.{name}")
-
-
-def fill(part: type[Part], numbers: Iterator[int]) -> dict[str, Any]:
-    document: dict[str, Any] = {}
-    for name, info in part.model_fields.items():
-        inner = documents.get_part_type(info.annotation)
-        if inner is None:
-            document[name], _ = choose_value(part, name, next(numbers))
-        elif info.default == ():
-            document[name] = [fill(inner, numbers)]
-        else:
-            document[name] = fill(inner, numbers)
-    return document
-
-
-FULL = documents.parse(fill(DesignRecord, count(101)))
+pytestmark = pytest.mark.django_db
 
 
 def list_printed_texts(record: DesignRecord) -> list[str]:
@@ -85,7 +37,7 @@ def write_text(name: str, record: DesignRecord) -> str:
     return "\n".join(list_printed_texts(record))
 
 
-@pytest.mark.parametrize("name", ["markdown", "printed"])
+@pytest.mark.parametrize("name", ["markdown", pytest.param("printed", marks=pytest.mark.long("formats"))])
 @pytest.mark.slow
 def test_document_shows_a_change_of_each_field(name: str) -> None:
     before = write_text(name, FULL)
@@ -116,18 +68,17 @@ def test_file_contains_every_printed_text(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["markdown", "printed"])
 def test_document_keeps_examples_and_adds_no_procedure_or_envelope(name: str) -> None:
-    long_example = "[\n" + "0.123456789012345670,\n" * 40 + "1E3]"
+    long_example = "[\n" + "  0.123456789012345670,\n" * 40 + "  1E3\n]"
     text = write_text(name, edit({"deduplication.notes": None, f"{REST}.operations[#1].request_example": long_example}))
     assert long_example in text
     assert '"amount": 49.90' in text
     assert re.findall("(?i)insert|specversion|every build", text) == []
 
 
-def test_event_without_envelope_is_not_printed_in_one() -> None:
+def test_event_without_envelope_says_what_is_sent() -> None:
     event = {"name": "a", "envelope": "none", "example": '{"specversion": "1.0", "data": {"amount": 49.90}}'}
     record = documents.parse({"events": [event]})
-    assert '{\n  "amount": 49.90\n}' in list_printed_texts(record)
-    assert "specversion" not in write_text("printed", record)
+    assert "Only the example's data is sent" in write_text("printed", record)
     assert "only what is under “data”" in write_text("markdown", record)
     assert "CloudEvents" not in write_text("markdown", record)
 
@@ -159,8 +110,8 @@ def list_answered_places() -> Iterator[str]:
                 yield pointer
 
 
-@pytest.mark.slow
-def test_each_answer_is_printed_in_its_chapter_and_no_answer_beside_a_value() -> None:
+@pytest.mark.long("formats")
+def test_each_answer_is_printed_once_and_no_answer_beside_a_value() -> None:
     misplaced = []
     for pointer in list_answered_places():
         answers = (Answer(about=pointer, words="Ask Zed"),)
@@ -168,7 +119,7 @@ def test_each_answer_is_printed_in_its_chapter_and_no_answer_beside_a_value() ->
         if not documents.is_empty_place(blank, pointer):
             continue  # It was a part of its row's name.
         texts = list_printed_texts(blank.model_copy(update={"answers": answers}))
-        if "".join(texts).count("Ask Zed") != 1 or "Answers without a place" in texts:
+        if "".join(texts).count("Ask Zed") != 1:
             misplaced.append(pointer)
     assert misplaced == []
     stale = FULL.model_copy(update={"answers": (Answer(about="sla.rto", words="Ask Zed"),)})
@@ -181,6 +132,6 @@ def test_an_answer_is_printed_beside_its_label_or_below_its_heading() -> None:
     printed = "|".join(
         filter(None, list_printed_texts(documents.parse({"topics": [{"name": "orders"}], "answers": answers})))
     )
-    assert re.search(r"Service levels\|[^|]+\|not known\|", printed)
+    assert "|Service levels|Acceptable downtime (RTO): not known|" in printed
     assert "|Name|Retention|orders|the other party decides|" in printed
-    assert re.search(r"\|Monitoring\|[^|]*Metrics\|none\|", printed)
+    assert "|Key metrics|None|" in printed

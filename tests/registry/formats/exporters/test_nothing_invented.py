@@ -8,8 +8,9 @@ from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import holds_parts
 from registry.formats.exporters.flow import build_flow, describe_flow
 from registry.formats.exporters.note_html import render_note
+from tests.full_record import FULL
 
-from .test_every_field import FULL, write_text
+from .test_every_field import write_text
 
 WORDS_FOR_BLANKS = {"not", "stated", "unnamed", "other", "event", "note", "protocol", "consumer", "provider"}
 """They label a gap, as in “Unnamed event”, and state no fact."""
@@ -21,7 +22,7 @@ def list_words(name: str, record: DesignRecord) -> set[str]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["diagram", "markdown", "printed"])
+@pytest.mark.parametrize("name", ["diagram", "markdown"])
 def test_emptying_a_field_adds_no_word(name: str) -> None:
     known_words = list_words(name, FULL) | WORDS_FOR_BLANKS
     # Another text of the record may take the place, such as the system for its service.

@@ -8,13 +8,14 @@ import docx
 import pytest
 
 from registry.design.record import documents
-from registry.formats.exporters.markdown import Cover
 from registry.formats.exporters.printing.blocks import join_runs
 from registry.formats.exporters.printing.document import build_document
 from registry.formats.exporters.printing.word import write_word
 from registry.formats.importers.descriptions.type_names import index_type_names
 
-COVER = Cover("Refunds", "1.0", "2026-01-02", "Ann", "Approved")
+from .samples import COVER
+
+pytestmark = pytest.mark.django_db
 
 
 @pytest.mark.slow

@@ -21,6 +21,7 @@ from tests.programs import find_program
 from tests.registry.formats.exporters.samples import COVER, export, load_demo
 from tests.strategies import records
 
+pytestmark = pytest.mark.django_db
 MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
 
 
@@ -61,9 +62,11 @@ def test_struck_text_is_marked_wherever_it_stands(name):
 
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
-def test_chapters_without_content_are_left_out(name):
+def test_an_empty_chapter_keeps_its_number_and_has_no_blocks(name):
     text = extract_text(name, export(name, {"overview": {"purpose": "To pay."}}))
-    assert [title for title in ("Overview", "Parties", "Events", "Testing") if title in text] == ["Overview"]
+    assert [title for title in ("Parties", "4 Events\nNothing stated", "Topics") if title in text] == [
+        "4 Events\nNothing stated"
+    ]
 
 
 @pytest.mark.programs

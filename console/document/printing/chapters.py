@@ -1,0 +1,154 @@
+"""Walks the drawn page. Only source texts and diagrams are laid out anew for paper."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from itertools import groupby
+
+from bs4 import BeautifulSoup
+from bs4.element import PageElement, Tag
+from django.template.loader import render_to_string
+
+from console.document.nodes import Node
+from console.document.note_places import find_explained_block
+from console.document.printing.texts import has_class, is_for_screen, read_runs, write_table
+from console.document.reading.assembling import draw_document
+from console.document.reading.diagrams import draw_svg
+from console.document.sheet import Sheet
+from console.text.highlight import format_code
+from registry.design.definitions.bodies import WITH_JSON, get_body
+from registry.design.record import DesignRecord
+from registry.design.record.notes import Note
+from registry.formats.exporters.printing.blocks import (
+    PAIR_WIDTHS,
+    Block,
+    build_code,
+    build_heading,
+    build_paragraph,
+    join_runs,
+)
+from registry.formats.exporters.printing.bodies import BodyWriter
+from registry.formats.exporters.printing.notes import NoteWriter
+from registry.formats.exporters.printing.pictures import build_generated_diagram
+
+LEVELS = {"h2": 1, "h3": 2, "h4": 3}
+BLOCK_TAGS = (*LEVELS, "h5", "section", "div", "details", "p", "dl", "table")
+UNTITLED_BLOCKS = ("parties", "overview.custom_fields")
+"""On paper, they would seem to belong to the heading before them."""
+GROUPED_BLOCKS = ("contracts.*.policy.", "contracts.*.operations.", "contracts.*.definition.frames.")
+MAX_KEPT_LINES = 25
+LINE_LENGTH = 100
+
+
+def write_chapters(
+    record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str]
+) -> Iterator[Block]:
+    sheet = Sheet(record)
+    sheet.is_on_paper = True
+    page = BeautifulSoup(render_to_string("console/document/chapters.html", draw_document(sheet)), "html.parser")
+    bodies = BodyWriter(record, type_names)
+    yield from _PageWriter(sheet, files, bodies).write_children(page, sheet.root)
+    yield from bodies.write_appendix()
+
+
+class _PageWriter:
+    """`node` is always the block of the record in which an element stands, or the root."""
+
+    def __init__(self, sheet: Sheet, files: Mapping[str, bytes], bodies: BodyWriter) -> None:
+        self.sheet = sheet
+        self.bodies = bodies
+        self.purpose = Note(text=sheet.record.overview.purpose)
+        self.notes = NoteWriter([*sheet.record.notes, self.purpose], files)
+        self.heading_level = 1
+
+    def write_children(self, parent: Tag, node: Node) -> Iterator[Block]:
+        stresses_values = node.is_block and node.block.is_row
+        for are_blocks, children in groupby(parent.children, _is_block):
+            if are_blocks:
+                for child in children:
+                    if isinstance(child, Tag) and not is_for_screen(child):
+                        yield from self._write_element(child, node)
+            elif cell := read_runs(children, stresses_values=stresses_values):
+                yield Block("paragraph", rows=[[cell]])
+
+    def _write_element(self, element: Tag, node: Node) -> Iterator[Block]:
+        if has_class(element, "doc-block"):
+            yield from self._write_block(element)
+        elif element.name in (*LEVELS, "h5"):
+            yield self._write_heading(element, node)
+        elif element.name == "dl":
+            yield from self._write_pairs(element, node)
+        elif element.name == "table":
+            yield from write_table(element)
+        elif has_class(element, "is-code"):
+            yield from self._write_source(self.sheet.root.descend(str(element["data-address"])))
+        elif has_class(element, "diagram"):
+            yield build_generated_diagram(draw_svg(self.sheet, str(element["id"]).removesuffix("-diagram")))
+        elif has_class(element, "inline-facts"):
+            for fact in element.find_all("span", recursive=False):
+                yield from self.write_children(fact, node)
+        elif has_class(element, "purpose") and "\n\n" in (self.purpose.text or ""):
+            # A purpose with several paragraphs comes from an API description, and is Markdown.
+            yield from self.notes.write(self.purpose, level=2)
+        else:
+            yield from self.write_children(element, node)
+
+    def _write_block(self, element: Tag) -> list[Block]:
+        node = self.sheet.root.descend(str(element["id"]).removeprefix("block-"))
+        blocks = list(self.write_children(element, node))
+        if blocks and node.pattern in UNTITLED_BLOCKS:
+            blocks.insert(0, build_heading(2, node.block_title))
+        if node in self.sheet.placed_notes.by_block:
+            return _keep_with_next(blocks)
+        if node.block.is_row:
+            return [*_keep_with_next(blocks[:-1]), *blocks[-1:]]
+        return blocks
+
+    def _write_heading(self, heading: Tag, node: Node) -> Block:
+        title = join_runs(read_runs(heading.children))
+        if heading.name not in LEVELS or find_explained_block(node):
+            return build_paragraph(title, is_caption=True)
+        if node.pattern == "notes.*" and not node.stored.title:
+            title = node.block.title
+        self.heading_level = 4 if node.pattern.startswith(GROUPED_BLOCKS) else LEVELS[heading.name]
+        return build_heading(self.heading_level, title)
+
+    def _write_pairs(self, pairs: Tag, node: Node) -> Iterator[Block]:
+        """A table or a source text needs the whole width, so its label stands above it."""
+        labeled = zip(pairs.find_all("dt"), pairs.find_all("dd"), strict=True)
+        for are_wide, group in groupby(labeled, lambda pair: pair[1].div is not None):
+            if are_wide:
+                for label, content in group:
+                    yield build_paragraph(label.get_text().strip(), is_caption=True)
+                    yield from self.write_children(content, node)
+            else:
+                rows = [[read_runs([label]), read_runs([content])] for label, content in group]
+                yield Block("pairs", rows=rows, widths=PAIR_WIDTHS)
+
+    def _write_source(self, source: Node) -> Iterator[Block]:
+        owner = source.parent
+        assert owner is not None
+        body = get_body(owner.stored) if isinstance(owner.stored, WITH_JSON) else None
+        text = format_code(source.stored, source.spec.language)
+        if isinstance(owner.stored, Note):
+            yield from self.notes.write(owner.stored, self.heading_level)
+        elif body and source.spec.name == body.schema_field:
+            yield from self.bodies.write_fields(source.stored, source.full_name if owner.is_block else owner.full_name)
+        elif body and source.spec.name == body.example_field:
+            yield from self.bodies.write_example(text, body.schema)
+        else:
+            yield build_code(text)
+
+
+def _is_block(element: PageElement) -> bool:
+    return isinstance(element, Tag) and element.name in BLOCK_TAGS
+
+
+def _keep_with_next(blocks: list[Block]) -> list[Block]:
+    """Let no page end between values and the words that limit them. Of a long block, that holds for its end."""
+    kept: list[Block] = []
+    line_count = 0
+    for block in reversed(blocks):
+        for text in (block.text, *(" ".join(map(join_runs, row)) for row in block.rows)):
+            line_count += len(text.splitlines()) + len(text) // LINE_LENGTH
+        kept.insert(0, replace(block, keeps_with_next=True) if line_count <= MAX_KEPT_LINES else block)
+    return kept
