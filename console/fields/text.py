@@ -48,6 +48,9 @@ def parse_control(spec: Spec, typed: str) -> Any:
 
 
 def _parse_list(spec: Spec, text: str) -> list[Any]:
+    if spec.name == "scopes":
+        # OAuth separates scopes by spaces, so none contains one.
+        return " ".join(lists.split_values(text)).split()
     if spec.kind == "lines":
         return lists.split_values(text)
     if spec.quantity:

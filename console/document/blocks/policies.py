@@ -14,6 +14,7 @@ from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.findings import Problem
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
+from registry.design.writing.deriving import fits_strategy
 from registry.formats.pasted import PastedItem
 
 _IN_A_ROW = re.compile(r"([0-9]+) (?:(?:failures |errors )?in a row|consecutive(?: failures| errors)?)", re.IGNORECASE)
@@ -69,9 +70,14 @@ class RetryBlock(PolicyBlock):
         listed = node["retry_on_statuses"]
         if not listed.problem and statuses.has_range(listed.typed or ""):
             remarks.append(f"The list holds single statuses, so it now has the registered ones: {names.write(listed)}.")
-        had_list = node.stored.strategy == "explicit" and node.stored.delays_ms
-        if had_list and node["strategy"].stored in ("exponential", "fixed"):
-            remarks.append("This strategy replaces the listed delays. Undo brings them back.")
+        strategy, delays = node["strategy"], node["delays_ms"]
+        is_chosen_now = (
+            strategy.stored != node.stored.strategy and node["base_delay_ms"].stored == node.stored.base_delay_ms
+        )
+        if is_chosen_now and node.stored.uses_listed_delays and not fits_strategy(delays.stored, strategy.stored):
+            message = f"doesn't fit the delays {delays.spec.format_value(delays.stored)}"
+            strategy.stored = node.stored.strategy
+            strategy.problem = Problem("", message, "Change or delete the delays first.")
         return remarks
 
     def explain(self, cell: Node, problem: Problem) -> Problem:

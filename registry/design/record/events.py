@@ -16,7 +16,7 @@ class Event(Part):
     KEY: ClassVar[str | None] = "name"
 
     name: Line | None = optional_field("order.PLACED")
-    """A short name: entity.ACTION."""
+    """A short name: entity.action."""
     type: Line | None = optional_field("com.example.orders.order.placed.v1")
     """The CloudEvents type, as a reverse domain name."""
     source: Line | None = optional_field("https://orders.example.com/orders")

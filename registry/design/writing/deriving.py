@@ -79,17 +79,40 @@ def _follow_event(record: DesignRecord, old_event: Event, event: Event) -> Desig
 
 
 def _follow_delays(before: Retry, retry: Retry) -> Retry:
-    """Typed delays replace the formula, unless they are its result. A chosen formula replaces the listed delays."""
-    if retry.strategy == "explicit" or not retry.delays_ms:
+    """The list or the base delay applies, whichever was typed last. Choosing a strategy replaces neither."""
+    if retry.delays_ms and retry.delays_ms != before.delays_ms:
+        return _apply_typed_delays(retry)
+    if retry.base_delay_ms not in (None, before.base_delay_ms) and retry.strategy != "explicit":
+        return retry.model_copy(update={"delays_ms": ()})
+    if retry.strategy == before.strategy or retry.delays_ms != before.delays_ms:
         return retry
-    if before.strategy == "explicit" and retry.strategy:
-        return retry.model_copy(update={"delays_ms": (), "base_delay_ms": retry.base_delay_ms or retry.delays_ms[0]})
-    if retry.delays_ms == before.delays_ms:
+    if before.uses_listed_delays and before.delays_ms:
+        return retry.model_copy(update={"base_delay_ms": None})
+    if retry.strategy == "explicit" and (waits := before.waits_ms()):
+        return retry.model_copy(update={"delays_ms": waits, "base_delay_ms": None, "multiplier": None})
+    return retry
+
+
+def _apply_typed_delays(retry: Retry) -> Retry:
+    if retry.strategy == "explicit":
         return retry
     if not retry.uses_listed_delays and retry.delays_ms == retry.waits_ms():
         return retry.model_copy(update={"delays_ms": ()})
-    formula = dict.fromkeys(("base_delay_ms", "multiplier", "max_delay_ms"))
-    return retry.model_copy(update={"strategy": "explicit", **formula})
+    changes: dict[str, str | None] = {"base_delay_ms": None, "multiplier": None}
+    if retry.max_delay_ms and retry.max_delay_ms < max(retry.delays_ms):
+        changes["max_delay_ms"] = None
+    if retry.strategy is None or not fits_strategy(retry.delays_ms, retry.strategy):
+        changes["strategy"] = "explicit"
+    return retry.model_copy(update=changes)
+
+
+def fits_strategy(delays_ms: Sequence[int], strategy: str | None) -> bool:
+    """Exponential delays grow, though they may end at a maximum."""
+    if strategy == "fixed":
+        return len(set(delays_ms)) <= 1
+    if strategy == "exponential" and len(delays_ms) > 1:
+        return delays_ms[0] < delays_ms[-1] and list(delays_ms) == sorted(delays_ms)
+    return True
 
 
 def strip_base_url(contract: Contract, url: str) -> str:

@@ -29,7 +29,7 @@ def is_cloud_event(body: Any) -> bool:
 
 
 def read_event(text: str) -> PastedItem:
-    """The text becomes the event's example as it is, so no attribute gets lost."""
+    """The text becomes the event's example as it is, so no attribute gets lost. Its subject is only a sample."""
     body = parse_json(text)
     event = PastedItem({"example": text.strip()})
     if not is_cloud_event(body):
@@ -39,7 +39,7 @@ def read_event(text: str) -> PastedItem:
                 event.fields.setdefault("name", body[key])
         return event
     event.fields["envelope"] = "cloudevents"
-    event.fields |= {name: body[name] for name in ("type", "source", "subject") if isinstance(body.get(name), str)}
+    event.fields |= {name: body[name] for name in ("type", "source") if isinstance(body.get(name), str)}
     if isinstance(media_type := body.get("datacontenttype"), str) and not media_type.startswith("application/json"):
         event.fields["media_type"] = media_type
     if event_type := event.fields.get("type"):
@@ -48,11 +48,11 @@ def read_event(text: str) -> PastedItem:
 
 
 def _derive_event_name(event_type: str) -> str:
-    """Return refund.COMPLETED for com.example.refund.completed.v1."""
+    """Return refund.completed for com.example.refund.completed.v1."""
     words = [word for word in event_type.split(".") if not word.removeprefix("v").isdigit()]
     if len(words) < 2:
         return event_type
-    return f"{words[-2]}.{words[-1].upper()}"
+    return f"{words[-2]}.{words[-1]}"
 
 
 def infer_schema(example: str, *, is_event: bool = False) -> str:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.console.document.blocks import DESIGN, Window, parse, read_text, start
+from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text, start
 
 RETRY = "contracts.0.policy.retry"
 
@@ -38,6 +38,17 @@ def test_a_misspelled_unit_is_not_answered_with_bare_digits(window):
     assert unsaved["message"] == "is not a time. Write a number with its unit, such as 10 s or 2 min."
 
 
-def test_a_strategy_says_that_it_replaces_the_listed_delays(window):
+@pytest.mark.parametrize("order", [list, reversed])
+def test_typed_delays_and_their_strategy_both_stay_in_any_order(window, order):
+    for name, text in order([("max_retries", "4"), ("delays_ms", "1s, 5s, 25s"), ("strategy", "exponential")]):
+        window.type(f"{RETRY}.{name}", text)
+    retry = load_revision().record.contracts[0].policy.retry
+    assert (retry.strategy, retry.waits_ms()) == ("exponential", (1_000, 5_000, 25_000, 125_000))
+    window.type(f"{RETRY}.base_delay_ms", "2 s")
+    assert load_revision().record.contracts[0].policy.retry.delays_ms == ()
+
+
+def test_a_strategy_that_contradicts_the_delays_is_handed_back(window):
     window.type(f"{RETRY}.delays_ms", "1 s, 3 s")
-    assert "replaces the listed delays" in window.type(f"{RETRY}.strategy", "exponential")["remarks"][0]
+    [unsaved] = window.type(f"{RETRY}.strategy", "fixed")["unsaved"]
+    assert unsaved["message"] == "doesn't fit the delays 1 s, 3 s. Change or delete the delays first."

@@ -20,7 +20,7 @@ _EVENT_FORMS = {
         "does not begin with a reversed domain name",
         "com.example.orders.order.placed",
     ),
-    "name": (r"(?:[a-z][A-Za-z0-9_-]*\.)+[A-Z][A-Z0-9_]*", "is not of the form entity.ACTION", "order.PLACED"),
+    "name": (r"(?:[A-Za-z][\w-]*\.)+[A-Za-z][\w-]*", "is not of the form entity.action", "order.placed"),
 }
 
 
