@@ -30,7 +30,6 @@ class Comparison:
 
     def __init__(self, before: DesignRecord | None, after: DesignRecord, *, verdict: Verdict | None = None) -> None:
         self.changes = compare(before, after)
-        self.total = len(self.changes)
         self.verdict = verdict or apply_own_rules(judge_records(before, after, changes=self.changes))
         self.sheet = Sheet(after, before, self.verdict)
         self._unlisted_effects = () if verdict else self.verdict.definition_effects
@@ -40,6 +39,10 @@ class Comparison:
         return draw_document(self.sheet)
 
     @property
+    def total(self) -> int:
+        return len(self.listed_changes or self.changes)
+
+    @cached_property
     def listed_changes(self) -> list[ListedChange]:
         return list_changes(self.sheet)
 

@@ -8,16 +8,19 @@ from console.document.blocks.listing import DocumentNode
 from console.document.nodes import Node
 from registry.design.diff.matching import find_moved, match
 from registry.design.fields.specs import Spec, get_specs
-from registry.design.record import DesignRecord, pointers
+from registry.design.record import DesignRecord, addresses, pointers
 from registry.design.record.base import Part
 from registry.design.writing.identities import Identities
 from registry.design.writing.places import get_item_spec
+from registry.design.writing.rename_effects import RenameEffects, trace_renames
 
 
 class ComparedNode(DocumentNode):
     """A removed item stays in its list, with its earlier content."""
 
     earlier: Any = None
+    origin: int | None = None
+    """The earlier position of an item that both versions have."""
 
     @classmethod
     def from_records(cls, before: DesignRecord, after: DesignRecord, identities: Identities | None = None) -> Self:
@@ -33,6 +36,37 @@ class ComparedNode(DocumentNode):
                 for spec in get_specs(self.spec.inner)
             ]
         return self._build_rows() if self.spec.kind == "items" else []
+
+    @cached_property
+    def _renames(self) -> RenameEffects:
+        return self.parent._renames if self.parent else trace_renames(self.earlier, self.stored)
+
+    @property
+    def _renamed(self) -> Any:
+        """What it would be if nothing but names had changed."""
+        address = self.earlier_address
+        return addresses.get(self._renames.renamed, address) if address else self.earlier
+
+    @property
+    def earlier_address(self) -> str | None:
+        """None unless both versions have this place."""
+        if self.parent is None:
+            return ""
+        outer, step = self.parent.earlier_address, self.spec.name if self.index is None else self.origin
+        return None if outer is None or step is None else addresses.join(outer, step)
+
+    @property
+    def followed_address(self) -> str | None:
+        """If the value has only followed a rename, the earlier address of that name."""
+        cause = self._renames.causes.get(self.earlier_address or "")
+        return cause if cause and self.stored == self._renamed else None
+
+    def find_subject(self, pointer: str) -> Node | None:
+        return super().find_subject(pointer) or self.root._earlier_tree.find(pointer)
+
+    @cached_property
+    def _earlier_tree(self) -> Node:
+        return DocumentNode.from_record(self.earlier)
 
     def build_row(self, part: Part | None = None, index: int | None = None, identity: str = "") -> Self:
         row = super().build_row(part, index, identity)
@@ -51,7 +85,7 @@ class ComparedNode(DocumentNode):
     def _build_rows(self) -> list[Self]:
         spec = get_item_spec(self.spec)
         is_same = self.earlier == self.stored
-        origins = {index: index for index in range(len(self.stored))} if is_same else match(self.earlier, self.stored)
+        origins = {index: index for index in range(len(self.stored))} if is_same else match(self._renamed, self.stored)
         moved_indexes = set() if is_same else find_moved(origins)
         identities = self.identities.get(self.id, len(self.stored))
         rows: list[Self] = []
@@ -59,6 +93,7 @@ class ComparedNode(DocumentNode):
             earlier = self.earlier[origins[index]] if index in origins else spec.inner()
             row = self._build_child(spec, earlier, self.stored[index], index)
             row.item_step, row.identity = step, identities[index]
+            row.origin = origins.get(index)
             if index not in origins:
                 row.change = "added"
             elif index in moved_indexes:

@@ -7,7 +7,7 @@ from typing import ClassVar
 from console.document.answered_places import AnsweredPlace
 from console.document.pickers import Names
 from registry.design.record import DesignRecord
-from registry.design.record.field_names import find_name, name_path
+from registry.design.record.field_names import find_name, spell_path
 from registry.design.record.findings import Problem
 
 NEW_ROW = "~new"
@@ -101,11 +101,15 @@ class Node(AnsweredPlace):
         """Whether an answer can replace this block. An item of a list is deleted instead."""
         return self.index is None and not self.block.is_essential and self.block.asked_for != "never"
 
+    def find_subject(self, pointer: str) -> "Node | None":
+        """Return the place that a note or an answer is about. In a comparison, it may have its earlier name."""
+        return self.root.find(pointer)
+
     def name_pointer(self, pointer: str) -> str:
         """Name another place of the same record in the document's words."""
-        node = self.root.find(pointer)
+        node = self.root.find_subject(pointer)
         if node is None or node.pattern.startswith(("notes", "answers")):
-            return name_path(pointer)
+            return spell_path(pointer)
         return node.full_name
 
     @property
@@ -115,7 +119,13 @@ class Node(AnsweredPlace):
             return self.block_path
         if find_name(self.pattern) and self.find_block().index is None:
             return self._add_contract(self.label_in_block)
-        return f"{self.block_path}, {self.label_in_block}"
+        row = self.parent if self.index is None else self
+        if row is None or row.index is None or row.is_block:
+            return f"{self.block_path}, {self.label_in_block}"
+        name = row.label if row is self else f"{self.label} of {row.label[0].lower()}{row.label[1:]}"
+        if row.parent and row.parent.is_block:
+            return self._add_contract(name)
+        return f"{self.block_path}, {name}"
 
     @property
     def block_path(self) -> str:

@@ -1,14 +1,15 @@
 """The changes of a compared document in a few words each, the riskiest first."""
 
 import re
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 from django.utils.text import Truncator
 
-from console.document.compared_nodes import iter_changes
+from console.document.compared_nodes import ComparedNode, iter_changes
 from console.document.comparing import marking
 from console.document.nodes import Node
 from console.document.sheet import Sheet
@@ -32,14 +33,39 @@ class ListedChange:
     place: str
     anchor: str
     difference: SafeString
+    followers: tuple["ListedChange", ...] = ()
+    """What nobody decided separately, such as the references to a renamed topic."""
 
 
 def list_changes(sheet: Sheet) -> list[ListedChange]:
-    changes = [
-        ListedChange(_classify(node, sheet), name_place(node, sheet), _find_anchor(node), _describe(node, sheet))
-        for node in _iter_listed(sheet.root)
-    ]
+    nodes = list(_iter_listed(sheet.root))
+    causes = _find_causes(nodes)
+    followers = defaultdict(list)
+    for node, cause in causes.items():
+        followers[cause].append(_build_change(node, sheet))
+    changes = [_build_change(node, sheet, followers[node]) for node in nodes if node not in causes]
     return sorted(changes, key=lambda change: (_ORDER.index(change.group), "prod" not in change.place.lower()))
+
+
+def _build_change(node: Node, sheet: Sheet, followers: Sequence[ListedChange] = ()) -> ListedChange:
+    group = min([_classify(node, sheet), *(follower.group for follower in followers)], key=_ORDER.index)
+    return ListedChange(group, name_place(node, sheet), _find_anchor(node), _describe(node, sheet), tuple(followers))
+
+
+def _find_causes(nodes: list[Node]) -> dict[Node, Node]:
+    """A reference follows its name, and an answer ends when its place gets a value or is removed."""
+    compared = [node for node in nodes if isinstance(node, ComparedNode)]
+    decisions = {node for node in compared if not node.followed_address and not node.moved_from}
+    names = {node.earlier_address: node for node in decisions if node.earlier_address}
+    causes: dict[Node, Node] = {}
+    for node in compared:
+        if name := names.get(node.followed_address or ""):
+            causes[node] = name
+        elif node.pattern == "answers.*" and node.change == "removed":
+            for place in (node.root.find(node.stored.about or "") or node.root).walk_up():
+                if place in decisions and not place.pattern.startswith("answers"):
+                    causes[node] = place
+    return causes
 
 
 def list_address_changes(sheet: Sheet) -> list[ListedChange]:
@@ -56,6 +82,9 @@ def _iter_listed(root: Node) -> Iterator[Node]:
 def name_place(node: Node, sheet: Sheet) -> str:
     if node.parent is None:
         return "The whole record"
+    answer = next((row for row in node.walk_up() if row.pattern == "answers.*"), None)
+    if answer and answer.stored.about:
+        return node.name_pointer(answer.stored.about)
     if node.is_block or node.find_block() not in node.walk_up():
         return node.block_path
     return node.find_block().block.name_change(node, sheet.names)
@@ -77,8 +106,13 @@ def _describe(node: Node, sheet: Sheet) -> SafeString:
         return escape(f"moved from place {node.moved_from} to {node.numbers[-1]}")
     if node.pattern == "contracts.*.base_urls.*" and node["url"].is_stated:
         return marking.mark_change(node["url"], sheet)
+    if node.pattern in ("answers.*", "notes.*") and node.stored.about and node.stored.text:
+        words = Truncator(node.stored.text).chars(MAX_TEXT_LENGTH)
+        return marking.mark_texts("", words) if node.change == "added" else marking.mark_texts(words, "")
     if not node.is_value:
         return escape(node.change)
+    if node.spec.name == "about" and isinstance(node, ComparedNode) and node.followed_address:
+        return escape("kept")
     if node.spec.name == "sha256":
         return escape("another file")
     old, new = marking.format_sides(node, sheet)

@@ -15,6 +15,7 @@ from console.document.nodes import Node
 from console.document.sheet import Sheet
 from console.document.wording import format_value
 from console.text import highlight
+from registry.design.record.field_names import spell_path
 
 MIN_WORDS = 4
 """Shorter texts are shown in full, which is easier to read than marked words."""
@@ -28,6 +29,8 @@ def format_sides(node: Node, sheet: Sheet) -> tuple[str, str]:
         return new, ""
     earlier = node.earlier_self
     old = format_value(earlier, sheet.names)
+    if old == new and node.spec.name == "about":
+        return spell_path(earlier.stored), spell_path(node.stored)
     if old == new:
         return f"{old} ({earlier.stored})", f"{new} ({node.stored})"
     return old, new

@@ -80,6 +80,11 @@ def name_path(pointer: str) -> str:
     return rename_labels(labels.format_path(pointer))
 
 
+def spell_path(pointer: str) -> str:
+    """The same as a label in the document: "payments-api, Read timeout"."""
+    return name_path(pointer).replace(" › ", ", ")
+
+
 def rename_labels(text: str) -> str:
     """Reword what was stored for the API: "Policy › Timeouts › Read" becomes "Read timeout"."""
     return _LABEL.sub(lambda match: _NAMES_BY_LABEL[match[1]], text)

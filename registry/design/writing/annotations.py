@@ -1,7 +1,8 @@
 """Keeps paragraphs and answers with the places that they are about."""
 
-from ..record import addresses, documents, labels
+from ..record import addresses, documents
 from ..record.answers import Answer
+from ..record.field_names import spell_path
 from .drafts import Draft
 from .places import Place
 
@@ -21,7 +22,7 @@ def follow_places(before: Draft, after: Draft) -> Draft:
         about = new_pointers.get(note.about, note.about)
         record = addresses.replace(record, f"notes.{index}.about", about)
         if note.about and about is None and note.title is None:
-            record = addresses.replace(record, f"notes.{index}.title", labels.format_path(note.about)[:300].strip())
+            record = addresses.replace(record, f"notes.{index}.title", spell_path(note.about)[:300].strip())
     answers: dict[str, Answer] = {}
     for identity, answer in zip(after.identities.get("answers", len(record.answers)), record.answers, strict=True):
         if answer.about not in new_pointers:

@@ -5,6 +5,8 @@ import pytest
 from console.document.comparing.change_list import list_changes
 from console.document.sheet import Sheet
 from registry.services.authoring import revisions
+from tests.console.browsing import browse
+from tests.console.document.blocks import Window, load_revision
 
 NOTE = "Refunds wait for a day. " * 10 + "Read [the runbook](https://wiki.example/a) first."
 
@@ -30,3 +32,62 @@ def test_the_letters_that_differ_in_an_address_stand_out(db):
     before, after = (revisions.parse({"contracts": [{"name": "shop", **contract}]}) for contract in contracts)
     [change] = list_changes(Sheet(after, before))
     assert "<del>https://<b>m</b>art.example/</del> <ins>https://<b>rn</b>art.example/</ins>" in change.difference
+
+
+LINKED = {
+    "topics": [{"name": "bikes"}, {"name": "rides", "dead_letter": "bikes"}],
+    "ordering": [{"topic": "bikes", "guarantee": "none"}],
+    "events": [{"name": "bike.damaged", "topic": "bikes"}],
+    "contracts": [
+        {
+            "name": "fleet",
+            "idempotent": True,
+            "idempotency_header": "Key",
+            "operations": [{"name": "lock", "path": "/lock", "headers": [{"name": "Key"}]}],
+            "policy": {"operations": [{"operation": "lock", "idempotent": True}]},
+        }
+    ],
+    "notes": [
+        {"about": about, "text": "Until March."} for about in ("contracts[fleet].errors", "events[bike.damaged]")
+    ],
+    "answers": [{"about": about, "kind": "none"} for about in ("topics[bikes].dead_letter", "ordering[bikes].scope")],
+}
+
+
+def edit_and_compare(author, texts):
+    draft = load_revision()
+    before = revisions.save(draft, LINKED, by=author, if_match=draft.etag).record
+    window = Window(browse(author))
+    for address, text in texts.items():
+        assert window.type(address, text)["saved"]
+    return list_changes(Sheet(load_revision().record, before))
+
+
+@pytest.mark.parametrize(
+    ("address", "follower_count"),
+    [
+        ("topics.0.name", 5),
+        ("events.0.name", 1),
+        ("contracts.0.name", 1),
+        ("contracts.0.operations.0.name", 1),
+        ("contracts.0.idempotency_header", 1),
+        ("topics.0.dead_letter", 1),
+    ],
+)
+def test_one_edit_is_one_change_with_what_followed_below_it(draft, ann, address, follower_count):
+    [change] = edit_and_compare(ann, {address: "other"})
+    assert "<ins>other</ins>" in change.difference
+    assert len(change.followers) == follower_count
+    assert not set("›[:") & set("".join(listed.place for listed in (change, *change.followers)))
+
+
+def test_a_decision_beside_a_rename_is_not_folded(draft, ann):
+    texts = {"topics.0.name": "cycles", "topics.0.partitions": "3", "ordering.0.guarantee": "strict"}
+    changes = edit_and_compare(ann, texts | {"events.0.topic": "rides", "topics.0.retention": "not known"})
+    assert [change.place for change in changes] == [
+        "Name of topic cycles",
+        "Partitions of topic cycles",
+        "Guarantee of ordering cycles",
+        "Event bike.damaged, Topic",
+        "Retention of topic cycles",
+    ]
