@@ -19,6 +19,7 @@ class Dependency:
     name: str = ""
     is_message: bool = False
     event_type: str = ""
+    expected_per_minute: int = 0
 
     @property
     def measured_contracts(self) -> list[str]:
@@ -51,7 +52,15 @@ def list_dependencies(agreement: Agreement) -> list[Dependency]:
 def _iter_described(agreement: Agreement) -> Iterator[Dependency]:
     for contract in agreement.contracts:
         is_message = contract.protocol in HANDED_OVER
-        yield Dependency(agreement, contract.consumer, contract.provider, "contract", contract.name, is_message)
+        yield Dependency(
+            agreement,
+            contract.consumer,
+            contract.provider,
+            "contract",
+            contract.name,
+            is_message,
+            expected_per_minute=contract.expected_per_minute,
+        )
     for topic in list_live_topics(agreement):
         for reader in list_readers(topic, agreement) or [""]:
             yield Dependency(agreement, reader, topic.producer, "topic", topic.name, is_message=True)

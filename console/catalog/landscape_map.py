@@ -83,7 +83,7 @@ def build_view(filters: MapFilters, system: str) -> MapView:
         return _build_view_around(system, filters)
     if agreements := rows.list_agreements(filters, MAX_AGREEMENTS if filters.team else MAX_DRAWN_LINKS):
         return MapView(_build_graph(agreements))
-    counts, names, is_complete = _count_team_uses(filters)
+    counts, names, is_complete = count_team_uses(filters)
     graph = build_teams_graph(shorten(counts, MAX_LISTED, "lines"), names)
     return MapView(graph, is_complete=is_complete, by_team=bool(counts) or filters.select_versions().exists())
 
@@ -98,7 +98,7 @@ def build_exported_view(filters: MapFilters, system: str) -> MapView:
         return MapView(graph)
     if agreements and filters.team and _is_readable(graph := focus_on_team(graph, filters.team)):
         return MapView(graph)
-    counts, names, is_complete = _count_team_uses(filters)
+    counts, names, is_complete = count_team_uses(filters)
     return MapView(build_teams_graph(counts, names), is_complete=is_complete, by_team=True)
 
 
@@ -142,7 +142,7 @@ def _build_graph(agreements: Sequence[Agreement]) -> Graph:
     return build_graph(agreements, rows.list_catalog_systems(set(slugs) - {""}))
 
 
-def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str], bool]:
+def count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str], bool]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
     key = scoping.build_cache_key(f"landscape:all-uses:{compute_digest(repr(filters).encode())}")
     cached = cache.get(key)

@@ -1,12 +1,12 @@
 """What the map shows if the systems are too many to draw: one team's neighbours, and a tile for each team."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import replace
 from typing import Any
 
 from django.db.models import Exists, OuterRef, Q
 
-from console.catalog import neighborhoods
+from console.catalog import landscape_map, neighborhoods
 from console.catalog.states import State
 from registry.models import IndexedParty, Membership, Person, System, Team
 from registry.models.landscape import MapFilters
@@ -17,7 +17,7 @@ MAX_TEAMS = 48
 
 
 def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dict[str, Any]:
-    """Teams with failing systems come first, and then the reader's own."""
+    """Teams with failing systems come first, then the reader's own, and then those on which most depend."""
     systems = System.objects.all()
     if filters != MapFilters():
         parties = IndexedParty.objects.filter(revision__in=filters.select_versions().values("pk"))
@@ -33,7 +33,11 @@ def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dic
     members = defaultdict(list)
     for team_id, slug, name in systems.filter(team__in=tile_teams).order_by("name").values_list("team", "slug", "name"):
         members[team_id].append((slug, name, states.get(slug)))
-    context: dict[str, Any] = {"tiles": [(team, members[team.pk]) for team in tile_teams]}
+    uses, _, are_all_counted = landscape_map.count_team_uses(filters)
+    dependent_counts = Counter(used_team for user_team, used_team, _ in uses if user_team)
+    tiles = [(team, dependent_counts[team.slug], members[team.pk]) for team in tile_teams]
+    tiles.sort(key=lambda tile: (not tile[0].is_failing, not tile[0].is_own, -tile[1]))
+    context: dict[str, Any] = {"tiles": tiles, "are_all_counted": are_all_counted}
     if filters.team:
         middle = Team.objects.filter(slug=filters.team).first()
     else:

@@ -28,6 +28,7 @@ MAX_BOXES = 14
 class Box:
     system: System
     state: State
+    expected_load: int
 
     @property
     def url(self) -> str:
@@ -56,6 +57,7 @@ class Row:
     channels: list[Dependency]
     criticality: str
     state: State
+    expected_load: int = 0
 
 
 class Neighborhood:
@@ -118,6 +120,19 @@ class Neighborhood:
         return self.state == NOT_MEASURED
 
     @cached_property
+    def common_state(self) -> State | None:
+        """Without traffic, only the middle says so."""
+        return self.state if self.state and self.state.level == "unknown" else None
+
+    @cached_property
+    def has_own_states(self) -> bool:
+        return any(row.state != self.common_state for row in self.rows)
+
+    @property
+    def expected_load(self) -> int:
+        return self.states.sum_expected_load(self.provided) if self.is_complete else 0
+
+    @cached_property
     def rows(self) -> list[Row]:
         """One for each integration, the most urgent first."""
         by_slug = defaultdict(list)
@@ -135,8 +150,11 @@ class Neighborhood:
         for slug, dependency in pairs:
             if slug:
                 by_system[slug].append(dependency)
-        boxes = [Box(self.systems[slug], self.states.decide(own)) for slug, own in by_system.items()]
-        boxes.sort(key=lambda box: (box.state.rank, box.system.name))
+        boxes = [
+            Box(self.systems[slug], self.states.decide(own), self.states.sum_expected_load(own))
+            for slug, own in by_system.items()
+        ]
+        boxes.sort(key=lambda box: (box.state.rank, -box.expected_load, box.system.name))
         drawn_boxes = boxes[: shortening.widen(MAX_BOXES)]
         return Side(drawn_boxes, len(boxes) - len(drawn_boxes))
 
@@ -145,7 +163,10 @@ class Neighborhood:
         channels = {(dependency.kind, dependency.name): dependency for dependency in current if dependency.name}
         criticality = max_criticality(dependency.agreement.criticality for dependency in current)
         state = self.states.decide(current)
-        return Row(current[0].agreement, self._describe(dependencies), list(channels.values()), criticality, state)
+        load = self.states.sum_expected_load(current)
+        return Row(
+            current[0].agreement, self._describe(dependencies), list(channels.values()), criticality, state, load
+        )
 
     def _describe(self, dependencies: list[Dependency]) -> list[str]:
         """Say who uses whom. If the versions differ in that, also say where."""

@@ -91,6 +91,15 @@ class States:
             return State("good", "Works" if is_complete else "Works where measured", load)
         return State("unknown", "No calls") if is_complete else NOT_MEASURED
 
+    def sum_expected_load(self, dependencies: Iterable[Dependency]) -> int:
+        """Add the calls a minute that the watched versions state. Of several versions, the highest figure counts."""
+        loads: dict[tuple[str, str], int] = {}
+        for dependency in dependencies:
+            if self._is_watched(dependency.agreement):
+                contract = (dependency.agreement.slug, dependency.name)
+                loads[contract] = max(loads.get(contract, 0), dependency.expected_per_minute)
+        return sum(loads.values())
+
     def _is_watched(self, agreement: Agreement) -> bool:
         return bool(self.environment) or any(environment.is_production for environment in agreement.environments)
 

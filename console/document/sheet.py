@@ -21,6 +21,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.documents import end_answers
 from registry.design.record.findings import Finding
 from registry.design.writing.identities import Identities
+from registry.models import Environment
 from registry.models.contacts import Contact
 from registry.telemetry.estimates import Estimate
 
@@ -159,6 +160,11 @@ class Sheet:
 
     @cached_property
     def live_values(self) -> dict[str, str]:
+        return {}
+
+    @cached_property
+    def environments_behind(self) -> dict[str, list[Environment]]:
+        """By the older version that they serve."""
         return {}
 
     @cached_property

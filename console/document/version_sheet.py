@@ -12,7 +12,7 @@ from console.charts import call_durations
 from console.current_user import get_user
 from console.document.nodes import Node
 from console.document.offers import BlockOffer, find_offer
-from console.document.reading import live_values
+from console.document.reading.live_values import LiveDifferences, load_differences
 from console.document.sheet import ByBlock, Sheet
 from console.integration import discussion
 from console.requests import PageRequest
@@ -21,7 +21,7 @@ from registry.design.diff import Verdict
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
 from registry.formats.exporters.pact import build_pacts
-from registry.models import Integration, Revision, Version, Visit
+from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
@@ -179,6 +179,8 @@ class VersionSheet(DiscussedSheet):
             remarks[address] += [(display.label, display.thread.updated_at) for _, display in threads]
         for address, sentence in self.live_values.items():
             remarks[self.root.descend(address).find_block().address].append(sentence)
+        if self.environments_behind:
+            remarks["overview"].append(self.environments_behind)
         for address, offer in self.offers.items():
             remarks[address].append(offer.offer)
         checksums: dict[str, str] = {}
@@ -218,7 +220,15 @@ class VersionSheet(DiscussedSheet):
 
     @cached_property
     def live_values(self) -> dict[str, str]:
-        return live_values.load_differences(self.integration, self.record, self.version.content_hash)
+        return self._live_differences.sentences
+
+    @cached_property
+    def environments_behind(self) -> dict[str, list[Environment]]:
+        return self._live_differences.behind
+
+    @cached_property
+    def _live_differences(self) -> LiveDifferences:
+        return load_differences(self.integration, self.record, self.version.content_hash)
 
     @cached_property
     def changed_contacts(self) -> list[Contact]:

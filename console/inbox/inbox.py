@@ -13,7 +13,7 @@ from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
 from console.inbox.action_rows import ActionRow, get_page
-from console.inbox.news import MAX_RECENT, describe_changes, list_news
+from console.inbox.news import describe_changes, list_news, list_other_approvals
 from console.inbox.pending_rows import MAX_ROWS, load_changed_visits, load_waiting
 from console.inbox.tasks import list_tasks
 from console.notifications import notices
@@ -67,7 +67,7 @@ def inbox(request: PageRequest) -> HttpResponse:
         "news": [_name_rounds(row, review_urls) for row in news],
         "submitted": list_others(shorten(queries.select_submitted(by), MAX_ROWS, "reviews")),
         "drafts": list_others(drafts),
-        "recent": queries.select_recently_approved()[:MAX_RECENT],
+        "recent": list_other_approvals(news),
         "scheduled": shorten(queries.select_scheduled(), MAX_SCHEDULED, "scheduled releases"),
         "has_change_sets": present.has_change_sets,
         "may_edit": "write_record" in granted,

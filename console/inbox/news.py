@@ -11,6 +11,7 @@ from console.inbox.upkeep_tasks import select_stuck_reviews
 from console.notifications import notices
 from registry.design.quantities.plurals import format_count
 from registry.models import Notice
+from registry.models.inbox import select_recently_approved
 from registry.support.page_paths import find_integration_slug
 
 MAX_RECENT = 5
@@ -49,6 +50,13 @@ def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages
         rows.append(notices.describe(notice))
         covered_pages.add(page)
     return [*rows[:MAX_ROWS], *(change for change in changes if get_page(change.url) not in covered_pages)]
+
+
+def list_other_approvals(news: list[ActionRow]) -> list[Any]:
+    """Return the latest approvals, without the versions that the news already name."""
+    subjects = {row.title.partition(": ")[2] for row in news}
+    approvals = select_recently_approved()[:MAX_RECENT]
+    return [approval for approval in approvals if f"{approval.name} {approval.approved_version}" not in subjects]
 
 
 def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:

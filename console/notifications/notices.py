@@ -1,5 +1,6 @@
 """Notices and their delivery by e-mail."""
 
+import re
 from typing import Any
 
 from django.contrib import messages
@@ -30,7 +31,22 @@ class MailForm(ActionForm):
 def describe(notice: Notice) -> ActionRow:
     """Return the notice as a row of the news."""
     url = reverse("notice", args=[notice.pk])
-    return ActionRow(NEWS, notice.at, "", "bell", notice.title, "", notice.text, url, "Open", is_new=not notice.read_at)
+    text = _drop_title(notice.text, notice.title)
+    return ActionRow(NEWS, notice.at, "", "bell", notice.title, "", text, url, "Open", is_new=not notice.read_at)
+
+
+def _drop_title(text: str, title: str) -> str:
+    """A notice's text stands alone in an e-mail. Below a title such as "Approved: Orders 1.1", it needn't repeat it."""
+    outcome, _, subject = title.partition(": ")
+    if not subject:
+        return text
+    text = text.removeprefix(f"{subject} is {outcome.lower()}.").lstrip()
+    # Later lines quote people.
+    lead, separator, rest = text.partition("\n")
+    mention = rf"(^| ){re.escape(subject)}(?=[.:,]?(?: |$))"
+    if re.search(r" \d+\.\d+$", subject):
+        lead = re.sub(mention, lambda match: " it" if match[1] else "It", lead, count=1)
+    return lead + separator + rest
 
 
 def build_history_context(request: PageRequest) -> dict[str, Any]:

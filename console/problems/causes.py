@@ -66,7 +66,7 @@ def _build_row(group: Any, title: str, own_counts: Counter[str], own: Ownership)
         "warning" if group.warnings else "hint",
         title,
         f"({format_count(group.size, 'finding' if group.warnings else 'suggestion')})",
-        first and f"Start with “{own.integrations[first]}”, which is in {own_counts[first]:,}.",
+        first and f"Start with “{own.integrations[first]}”, which has {own_counts[first]:,} of them.",
         reverse("problems", query=query),
         "Show yours" if first else "Show",
         action_url=first and reverse("problems", query={**query, "involving": first}),

@@ -84,8 +84,16 @@ def list_agreements(filters: MapFilters, limit: int) -> list[Agreement]:
 
 
 def list_first_agreements(versions: QuerySet[Any], limit: int) -> list[Agreement]:
-    """Return the first of these ordered versions, which come from `MapFilters.select_versions`."""
-    return _build_agreements(shorten(versions.values_list(*COLUMNS), limit, "integrations"))
+    """Return the first of these ordered versions, which come from `MapFilters.select_versions`.
+
+    Only these few have the expected loads of their contracts, which the index lacks.
+    """
+    loads = Sql(_EXPECTED_LOADS, "document", output_field=JSONField())
+    rows = shorten(versions.values_list(*COLUMNS, loads), limit, "integrations")
+    for *_, parts, loads_by_name in rows:
+        for contract in parts["contracts"]:
+            contract.append(loads_by_name.get(contract[-1]) or 0)
+    return _build_agreements([row[:-1] for row in rows])
 
 
 def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreement], bool]:
@@ -180,6 +188,10 @@ _PARTS = """
             FROM registry_liveperiod JOIN registry_environment environment ON environment.id = environment_id
             WHERE revision_id = asked AND ended_at IS NULL ORDER BY position, slug))::text
     FROM (SELECT {} AS asked) version"""
+_EXPECTED_LOADS = """
+    SELECT coalesce(json_object_agg(contract ->> 'name', contract -> 'expected_requests_per_minute'),
+        json_build_object())::text
+    FROM jsonb_array_elements({} -> 'contracts') contract WHERE contract ->> 'name' IS NOT NULL"""
 COLUMNS = (
     "integration__slug",
     "integration__name",

@@ -1,37 +1,82 @@
-"""Finds the values of a record that services are served differently: after an override, a roll-back or an edit."""
+"""Finds the values of a record that services are served differently: after an override or an edit."""
 
+import operator
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 from typing import Any
+
+from django.db.models import F
 
 from registry.delivery.document import compile_settings
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, labels
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
-from registry.models import Integration, Release
+from registry.models import Environment, Integration, Release
 
 Path = tuple[str, ...]
+_WAIT_SETTINGS = ("max_retries", "strategy", "base_delay_ms", "multiplier", "max_delay_ms")
 
 
-def load_differences(integration: Integration, record: DesignRecord, content_hash: str) -> dict[str, str]:
-    """Return a sentence for each address whose live value differs, such as "live in Production: 0"."""
+@dataclass(frozen=True, slots=True)
+class LiveDifferences:
+    sentences: dict[str, str] = field(default_factory=dict)
+    """By the address of a value, such as "live in Production: 0"."""
+    behind: dict[str, list[Environment]] = field(default_factory=dict)
+    """By older version, where it is served. The values that only its age explains have no sentence."""
+
+
+def load_differences(integration: Integration, record: DesignRecord, content_hash: str) -> LiveDifferences:
     if integration.in_force_id is None or integration.state == Integration.State.RETIRED:
-        return {}
+        return LiveDifferences()
+    in_force = Release.objects.filter(integration=integration).in_force().select_related("environment")
+    served = in_force.annotate(major=F("revision__major"), minor=F("revision__minor"))
+    releases = [release for release in served if release.content_hash != content_hash or release.override_id]
+    is_in_force_served = any(release.revision_id == integration.in_force_id for release in served)
+    behind: dict[str, list[Environment]] = {}
     environments: dict[str, dict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
-    for release in Release.objects.filter(integration=integration).in_force().select_related("environment"):
-        if release.content_hash == content_hash and release.override_id is None:
-            continue
-        designed = compile_settings(record, release.environment.slug)
-        for address, path in _iter_paths(record, release.environment.slug):
-            live = _look_up(release.settings, path)
-            is_served = path[0] == "tracing" or _look_up(release.settings, path[:2]) is not None
-            if is_served and live != _look_up(designed, path):
-                environments[address][_format(path[-1], live)].append(release.environment.name)
-    return {
+    for release in releases:
+        slug = release.environment.slug
+        designed = compile_settings(record, slug)
+        paths = _select_differing(dict(_iter_paths(record, slug)), release.settings, designed)
+        if release.revision_id != integration.in_force_id and release.content_hash != content_hash:
+            behind.setdefault(f"{release.major}.{release.minor}", []).append(release.environment)
+            marked = {}
+            if release.override_id:
+                marked |= _select_differing(paths, release.settings, compile_settings(release.revision.record, slug))
+            if not is_in_force_served and integration.in_force:
+                marked |= _select_differing(paths, compile_settings(integration.in_force.record, slug), designed)
+            paths = marked
+        for address, path in paths.items():
+            environments[address][_format(path[-1], _look_up(release.settings, path))].append(release.environment.name)
+    sentences = {
         address: ";\n".join(f"live in {join_words(names)}: {text}" for text, names in by_text.items())
         for address, by_text in environments.items()
     }
+    return LiveDifferences(sentences, behind)
+
+
+def _select_differing(paths: dict[str, Path], served: Any, designed: Any) -> dict[str, Path]:
+    differing = {}
+    for address, path in paths.items():
+        is_served = path[0] == "tracing" or _look_up(served, path[:2]) is not None
+        if not is_served or _look_up(served, path) == _look_up(designed, path):
+            continue
+        if path[-1] != "delays_ms" or _has_own_delays(
+            _look_up(served, path[:-1]) or {}, _look_up(designed, path[:-1]) or {}
+        ):
+            differing[address] = path
+    return differing
+
+
+def _has_own_delays(served: dict[str, Any], designed: dict[str, Any]) -> bool:
+    """Whether the delays differ by more than follows from another marked value, such as fewer retries."""
+    if all(served.get(name) == designed.get(name) for name in _WAIT_SETTINGS):
+        return True
+    if "base_delay_ms" in designed and designed.get("strategy") != "explicit":
+        return False
+    return any(map(operator.ne, served.get("delays_ms", ()), designed.get("delays_ms", ())))
 
 
 def _format(name: str, live: Any) -> str:

@@ -47,6 +47,7 @@ def render_margin(canvas: Canvas) -> SafeString:
             needed.append(node)
     remarks = {
         "live_values": drawing.live_values,
+        "behind": address == "overview" and sheet.environments_behind,
         "contacts": address == "parties" and sheet.changed_contacts,
         "lacks_results": _lacks_results(sheet, drawing.node),
         "findings": findings,

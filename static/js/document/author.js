@@ -4,3 +4,4 @@ import "./prose-toolbar.js";
 import "./writing.js";
 import "./keys.js";
 import "./submit-dialog.js";
+import "./value-menu.js";

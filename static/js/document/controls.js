@@ -37,8 +37,10 @@ export const controls = {
     if (unit) unit.hidden = /[\p{L}%"”?]\s*$/u.test(entry.value);
   },
 
-  // Tells a screen reader that a value can be edited. A button would hide the links and the structure within it.
+  // Tells a screen reader that a value can be edited, and lets Tab reach it.
+  // A button would hide the links and the structure within it.
   tellRole(value) {
+    value.tabIndex = value.field || value.closest("tr.is-new > td + td") ? -1 : 0;
     if (value.field) {
       for (const name of ["role", "aria-roledescription", "aria-label"]) value.removeAttribute(name);
       return;

@@ -77,7 +77,7 @@ export const fields = {
 
   // The focus stays at the value, from where Enter opens it again.
   leave(value) {
-    value.tabIndex = -1;
+    if (!value.hasAttribute("tabindex")) value.tabIndex = -1;
     value.focus({ preventScroll: true });
   },
 

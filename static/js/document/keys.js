@@ -182,7 +182,7 @@ document.addEventListener(
     } else if (missesField(event)) {
       // These letters must not act as shortcuts, and their writer must not believe that they arrive.
       event.stopPropagation();
-      remark("No field is open. Click a value, and then type.");
+      remark("No field is open. Click a value or press Enter on it, and then type.");
     }
   },
   true,

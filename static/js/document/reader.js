@@ -4,3 +4,4 @@ import "./reading.js";
 import "./comments.js";
 import "./mentions.js";
 import "./margin.js";
+import "./value-menu.js";

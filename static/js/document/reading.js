@@ -1,7 +1,6 @@
 // The document for every reader: redraws it in place, unfolds items of long lists, and links to values.
 
 import { isTyping } from "../typing.js";
-import { controls } from "./controls.js";
 import { morph } from "./morph.js";
 
 export const documentPage = {
@@ -166,21 +165,6 @@ document.addEventListener("click", (event) => {
   // After a click on a value, the address in the browser is the link to it.
   const value = event.target.closest(".value[id]:not(.is-new)");
   if (value && !event.target.closest("a, summary")) history.replaceState(null, "", `#${value.id}`);
-});
-
-// A value under the pointer offers its link, and a comment.
-document.addEventListener("mouseover", ({ target }) => {
-  const value = target.closest(".value[id]:not(.is-code, .is-new)");
-  if (!value || value.querySelector(".value-link, .entry")) return;
-  const previous = document.querySelector(".value-link")?.parentElement;
-  previous?.querySelector(".value-link").remove();
-  const links = Object.assign(document.createElement("span"), { className: "value-link" });
-  const addLink = (ariaLabel) =>
-    links.appendChild(Object.assign(document.createElement("a"), { ariaLabel, href: `#${value.id}`, tabIndex: -1 }));
-  addLink("Link");
-  if (documentPage.root.dataset.commentUrl) addLink("Comment").dataset.commentsOn = decodeURIComponent(value.id);
-  value.append(links);
-  for (const changed of [previous, value]) if (changed?.hasAttribute("role")) controls.tellRole(changed);
 });
 
 // Paper has no folds. Printing doesn't wait for a promise, so this request blocks.

@@ -32,8 +32,9 @@ def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
 
 def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(chains, paul, mallory):
     for page in (browse(paul).get("/problems/"), browse(mallory).get("/problems/?team=payments")):
-        assert f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”, which is in 1." in text(
-            page
+        assert (
+            f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”, which has 1 of them."
+            in text(page)
         )
         assert f"For others {BANK}" in text(page)
 

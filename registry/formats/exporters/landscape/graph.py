@@ -25,6 +25,7 @@ class Contract:
     consumer: str
     provider: str
     name: str = ""
+    expected_per_minute: int = 0
 
 
 @dataclass(frozen=True, slots=True)
