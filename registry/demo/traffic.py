@@ -127,7 +127,7 @@ def _build_alert(incident: Incident, now: datetime) -> alerts.AlertReport:
         fingerprint=f"demo-{incident.hours_ago}",
         name=incident.alert,
         severity="critical" if incident.opens_breakers else "high",
-        summary="Demo data",
+        summary=incident.alert,
         started_at=began_at,
         ended_at=ended_at,
     )

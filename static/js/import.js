@@ -12,6 +12,15 @@ for (const menu of document.querySelectorAll("select[data-ticks]")) {
   if (!menu.selectedOptions[0]?.defaultSelected) checkBoxOf(menu);
 }
 
+// One box ticks all live settings of its block, and shows whether they are.
+document.addEventListener("change", ({ target }) => {
+  const block = target.closest(".live-block:has([data-ticks-all])");
+  if (!block) return;
+  const [all, ...boxes] = block.querySelectorAll("[type=checkbox]");
+  if (target === all) for (const box of boxes) box.checked = all.checked;
+  else all.checked = boxes.every((box) => box.checked);
+});
+
 // The name that the server gives a new integration is shown until the user types another.
 const newForm = document.getElementById("begin");
 const namePlaceholder = newForm?.elements.name.placeholder;

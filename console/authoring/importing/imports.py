@@ -16,8 +16,10 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
-from console.authoring.importing import import_preview
-from console.authoring.importing.import_preview import Answers, FileLines, Preview
+from console.authoring.importing import import_preview, live_settings, summaries
+from console.authoring.importing.answers import CHOICES, Answers
+from console.authoring.importing.import_preview import Preview
+from console.authoring.importing.summaries import FileLines
 from console.comparisons.comparison import Comparison
 from console.current_user import get_user
 from console.document.links import build_field_url
@@ -97,7 +99,7 @@ def _build_excerpt(message: str, lines: list[str]) -> Iterator[tuple[int, str, b
     match = re.match(r"line (\d{1,7})\b", message)
     if match and 1 <= (named := int(match[1])) <= len(lines):
         for number in range(max(named - 2, 1), min(named + 1, len(lines)) + 1):
-            yield number, lines[number - 1][: import_preview.MAX_LINE_LENGTH], number == named
+            yield number, lines[number - 1][: summaries.MAX_LINE_LENGTH], number == named
 
 
 # --- a new integration ------------------------------------------------------------------------------------------------
@@ -294,7 +296,7 @@ def _render_page(
         "upload": upload,
         "answers": answers,
         "formats": importers.IMPORTERS,
-        "choices": import_preview.CHOICES,
+        "choices": CHOICES,
         "systems": System.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
     }
     if draft is not None:
@@ -308,7 +310,9 @@ def _render_page(
 
 
 def _render_preview(request: PageRequest, preview: Preview, draft: Revision | None, **outcome: Any) -> HttpResponse:
-    reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
+    reasons = summaries.group_by_reason(
+        summaries.list_unquoted(preview.parsed), FileLines(bytes(preview.upload.content))
+    )
     record = preview.record
     if draft:
         findings = revisions.check_record(draft, record)
@@ -328,10 +332,10 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     comparison.sheet.stored_files = preview.before.attachments if preview.before else ()
     context: dict[str, Any] = {
         "preview": preview,
-        "setting_texts": preview.setting_texts,
+        "setting_groups": live_settings.list_groups(preview),
         "verdict": verdict,
         "label": importers.get_label(preview.parsed.format),
-        "understood": import_preview.list_imported_sections(preview.parsed, preview.imported),
+        "understood": summaries.list_imported_sections(preview.parsed, preview.imported),
         "left": [reason for reason in reasons if reason.kind == "left"],
         "passed": [reason for reason in reasons if reason.kind == "passed"],
         "guesses": [note for note in preview.parsed.understood if note.kind == "guessed" and not note.target_pointer],
@@ -339,8 +343,8 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "conflicts": [
             (conflict, preview.answers.take.get(conflict.path) == "theirs") for conflict in preview.conflicts
         ],
-        "missing": import_preview.summarize_missing(findings, Severity.ERROR),
-        "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
+        "missing": summaries.summarize_missing(findings, Severity.ERROR),
+        "doubtful": summaries.summarize_missing(findings, Severity.WARNING),
         "new_systems": new_systems,
         "new_teams": new_teams,
         "may_add_teams": bool(new_teams) and permissions.may_manage_catalog(get_user(request)),
@@ -376,6 +380,6 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
         "count": len(lines),
         "earlier": max(first - LINES_AFTER + LINES_BEFORE, 1) if first > 1 else None,
         "later": last + LINES_BEFORE if last < len(lines) else None,
-        "lines": import_preview.annotate_lines(parsed, file, lines, range(first, last + 1)),
+        "lines": summaries.annotate_lines(parsed, file, lines, range(first, last + 1)),
     }
     return render(request, "console/authoring/import/source.html", context)

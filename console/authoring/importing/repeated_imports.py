@@ -1,18 +1,46 @@
 """Tells what a file changes from what people have changed, when it is imported into a draft."""
 
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 from registry.design.merge import Side
-from registry.design.record import DesignRecord
+from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
+from registry.formats.importers.moved_urls import align_environments, list_successor_urls
 from registry.models import Description, Revision
 
 Values = dict[str, Any]
 
 
-def load_previous_documents(draft: Revision, parsed: importers.ImportResult, document: Values) -> list[Values]:
+@dataclass(slots=True)
+class PreviousImports:
+    aligned: Values
+    """The new document, whose servers have the environments of those that they replace."""
+    documents: list[Values] = field(default_factory=list)
+    moved_urls: set[str] = field(default_factory=set)
+    """The new URLs of servers whose environment someone has already chosen."""
+    take: dict[str, Side] = field(default_factory=dict)
+
+
+def follow_previous_imports(
+    draft: Revision | None, parsed: importers.ImportResult, document: Values
+) -> PreviousImports:
+    """Servers keep their environments, and values that no one has edited follow the file."""
+    previous = PreviousImports(document)
+    if draft is None:
+        return previous
+    for stored in _load_previous_documents(draft, parsed, document):
+        current = documents.dump(draft.record)
+        earlier, previous.aligned = align_environments(current, stored, previous.aligned)
+        previous.documents.append(earlier)
+        previous.moved_urls.update(list_successor_urls(current, earlier, previous.aligned))
+        previous.take = _choose_unedited(current, earlier, previous.aligned) | previous.take
+    return previous
+
+
+def _load_previous_documents(draft: Revision, parsed: importers.ImportResult, document: Values) -> list[Values]:
     """Return what was imported from the descriptions that this import replaces."""
     if not parsed.descriptions:
         return []
@@ -21,7 +49,7 @@ def load_previous_documents(draft: Revision, parsed: importers.ImportResult, doc
     return list(Description.objects.for_revision(draft).filter(name__in=names).values_list("document", flat=True))
 
 
-def choose_unedited(current: Values, previous: Values, incoming: Values) -> dict[str, Side]:
+def _choose_unedited(current: Values, previous: Values, incoming: Values) -> dict[str, Side]:
     """Choose the file's value wherever the draft still has that of the previous file."""
     try:
         changes = importers.merge(previous, incoming).conflicts

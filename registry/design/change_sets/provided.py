@@ -38,6 +38,11 @@ class Variant:
     uses: list[Use] = field(default_factory=list)
 
     @property
+    def words(self) -> str:
+        """`text` is how it is typed."""
+        return f"{self.value:,}" if isinstance(self.value, int) else self.text
+
+    @property
     def environment_names(self) -> list[str]:
         return sorted(set().union(*(use.environments.values() for use in self.uses)))
 
@@ -59,6 +64,10 @@ class Fact:
         """Only different records can disagree."""
         records = {frozenset(use.slug for use in variant.uses) for variant in self.variants}
         return len(records) > 1
+
+    @property
+    def is_limit(self) -> bool:
+        return self.path == LIMIT
 
     @property
     def is_code(self) -> bool:

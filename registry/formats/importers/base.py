@@ -73,8 +73,13 @@ class SettingBlock(NamedTuple):
     settings: list[Setting]
     rows: list[Setting]
     """The settings and the other words, in the order of the document."""
-    needs_ticks: bool
+    word_lines: tuple[int, ...]
+    """The lines with other words, among which may be those of its settings."""
     is_policy: bool
+
+    @property
+    def needs_ticks(self) -> bool:
+        return bool(self.word_lines)
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,6 +133,8 @@ class ImportResult:
     setting_blocks: tuple[SettingBlock, ...] = ()
     spellings: dict[str, str] = field(default_factory=dict)
     """By slug, the names of systems as the file writes them."""
+    stated_urls: frozenset[str] = frozenset()
+    """The base URLs whose environment the file names. That of the others is a guess."""
 
 
 @dataclass(frozen=True, slots=True)

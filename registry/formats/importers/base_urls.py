@@ -1,64 +1,66 @@
-"""Fits the environments that an import guessed for its base URLs to the catalog and the draft."""
+"""Gives each imported base URL the environment that a person has chosen or the file states, and never a guessed one."""
 
-import re
-from collections.abc import Iterable, Mapping
-from dataclasses import replace
-from functools import partial
+import hashlib
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, replace
 from typing import Any
 
-from registry.design.record.contracts import BaseUrl
+from registry.design.record import DesignRecord
 
-from .base import ImportResult, Note
-from .descriptions.environments import guess_environment
-from .system_guesses import ONE_SIDED_FORMATS
+from .base import ImportResult
 
-_STAGES = {"local": 0, "mock": 1, "development": 2, "test": 5, "sandbox": 6, "staging": 7, "production": 8}
-"""How far each kind of environment is from a developer's machine."""
+LEFT_OUT = "-"
+
+
+@dataclass(frozen=True, slots=True)
+class PlacedUrl:
+    key: str
+    url: str
+    environment: str
+    """Empty while it is open, or LEFT_OUT."""
+    is_in_draft: bool = False
 
 
 def place_base_urls(
-    imported: ImportResult, contract: dict[str, Any], draft_rows: Iterable[BaseUrl], environments: Mapping[str, bool]
-) -> ImportResult:
-    """Change the rows of `contract`, and return the report. `environments` says of each whether it is production."""
-    rows = contract.get("base_urls", [])
-    has_one_address = len(rows) == 1
-    in_draft = {(row.url or "").rstrip("/"): row.environment for row in draft_rows}
-    used = {*in_draft.values(), *(row.get("environment") for row in rows)}
-    for row in list(rows):
-        url, name = row.get("url", ""), row.get("environment", "")
-        is_guessed_in_document = imported.format == "markdown" and name == guess_environment(url)[0]
-        if not (is_guessed_in_document or imported.format in ONE_SIDED_FORMATS):
-            continue
-        # Only the sole address of a file may become production without looking like it.
-        other_kinds = [False, True] if has_one_address and name != "mock" else [False]
-        kinds = [True] if name.startswith("production") else other_kinds
-        free = [slug for kind in kinds for slug in environments if environments[slug] == kind and slug not in used]
-        free.sort(key=partial(_rank_environment, guessed_name=name, environments=environments))
-        reason = "the catalog has no free environment for it"
-        if name.startswith("production-") and free:
-            free = [slug for slug in free if re.search(rf"\b{re.escape(slug)}\b", url)]
-            reason = "another server is production, so choose its environment yourself"
-        if environment := in_draft.get(url.rstrip("/")):
-            rows.remove(row)
-            note = Note(None, "", "contracts", f"{url} is already the base URL in {environment}.")
-        elif name in environments or free:
-            row["environment"] = name if name in environments else free[0]
-            used.add(row["environment"])
-            note = Note(None, "", "contracts", f"{url} is the base URL in {row['environment']}.", "guessed")
-        else:
-            rows.remove(row)
-            note = Note(None, "", "", f"{url} is left out: {reason}.", "guessed")
-        others = (old for old in imported.understood if url not in old.text.replace(", ", " ").split())
-        imported = replace(imported, understood=(*others, note))
-    return imported
+    document: dict[str, Any],
+    draft: DesignRecord | None,
+    *,
+    stated_urls: Collection[str],
+    choices: Mapping[str, str],
+    environments: Collection[str],
+) -> list[PlacedUrl]:
+    """Change the rows of `document`. `choices` are by key. A row without an environment is a blank of the draft."""
+    draft_rows = {contract.name: contract.base_urls for contract in draft.contracts} if draft else {}
+    placed_urls = []
+    for contract in document.get("contracts", []):
+        name = contract.get("name") or ""
+        in_draft = {(row.url or "").rstrip("/"): row.environment for row in draft_rows.get(name, ())}
+        rows = []
+        for row in contract.get("base_urls", []):
+            url, named = row.get("url"), row.get("environment", "")
+            if not url:
+                rows.append(row)
+                continue
+            key = hashlib.sha256(ascii((url, named)).encode()).hexdigest()[:12]
+            if url.rstrip("/") in in_draft:
+                placed_urls.append(PlacedUrl(key, url, in_draft[url.rstrip("/")] or "", is_in_draft=True))
+                continue
+            environment = choices.get(key, named if url in stated_urls else "")
+            if environment not in (*environments, LEFT_OUT):
+                environment = LEFT_OUT if environment == "mock" else ""
+            placed_urls.append(PlacedUrl(key, url, environment))
+            if environment != LEFT_OUT:
+                rows.append({"environment": environment or None, "url": url})
+        contract["base_urls"] = rows
+    # Contracts that share a server share its answer.
+    return list({(placed.key, placed.is_in_draft): placed for placed in placed_urls}.values())
 
 
-def _rank_environment(slug: str, *, guessed_name: str, environments: Mapping[str, bool]) -> tuple[bool, int]:
-    """Prefer the environment whose stage is closest to the server's, so that a test server doesn't become local."""
-    stage, server_stage = (_find_stage(name) for name in (slug, guessed_name))
-    return environments[slug], abs(stage - server_stage)
-
-
-def _find_stage(name: str) -> int:
-    environment, is_named = guess_environment("", name)
-    return _STAGES[environment if is_named else "test"]
+def drop_url_guesses(imported: ImportResult, placed_urls: list[PlacedUrl]) -> ImportResult:
+    """The report no longer speaks of the environments that the importer has guessed for programs."""
+    urls = {placed.url for placed in placed_urls}
+    notes = []
+    for note in imported.understood:
+        if note.kind != "guessed" or urls.isdisjoint(note.text.replace(", ", " ").split()):
+            notes.append(note)
+    return replace(imported, understood=tuple(notes))

@@ -31,6 +31,16 @@ def align_environments(record: Values, old: Values, new: Values) -> tuple[Values
     return old, new
 
 
+def list_successor_urls(record: Values, old: Values, new: Values) -> list[str]:
+    """Of two aligned states, return the new URLs of the servers that the record has."""
+    urls = []
+    for contract in new.get("contracts") or []:
+        record_urls, old_urls = (_get_urls(document, contract.get("name")) for document in (record, old))
+        environments = dict(record_urls.items() & old_urls.items())
+        urls += [row["url"] for row in contract.get("base_urls") or [] if row.get("environment") in environments]
+    return urls
+
+
 def _get_urls(document: Values, contract_name: str) -> Urls:
     for contract in document.get("contracts") or []:
         if contract.get("name") == contract_name:

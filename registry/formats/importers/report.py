@@ -23,6 +23,7 @@ class ImportReport:
     counts: Counter[Kind] = field(default_factory=Counter)
     understood: list[Note] = field(default_factory=list)
     left_out: list[Note] = field(default_factory=list)
+    stated_urls: set[str] = field(default_factory=set)
 
     @classmethod
     def by_line(cls) -> "ImportReport":
@@ -61,7 +62,15 @@ class ImportReport:
         valid_document = drop_invalid_values(document, self.note_left_out)
         understood, left_out = tuple(_sort_notes(self.understood)), tuple(_sort_notes(self.left_out))
         return ImportResult(
-            format, valid_document, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference, build_api
+            format,
+            valid_document,
+            understood,
+            left_out,
+            title,
+            tuple(groups)[:MAX_GROUPS],
+            reference,
+            build_api,
+            stated_urls=frozenset(self.stated_urls),
         )
 
     def _add(self, notes: list[Note], path: Path, target: str, text: str, kind: Kind) -> None:

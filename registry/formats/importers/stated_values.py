@@ -17,6 +17,10 @@ _DROPPED_FIELDS = (".type", ".source", ".example", ".consumer_groups")
 
 def keep_stated_values(parsed: ImportResult, known_events: Collection[str | None] = ()) -> ImportResult:
     """`known_events` are the names of the draft's events, which keep their envelope."""
+    if parsed.format == "event" and "events" in parsed.document:
+        # The subject of one CloudEvent is a sample, which its example keeps.
+        events = [event | {"subject": None} for event in parsed.document["events"]]
+        parsed = replace(parsed, document=parsed.document | {"events": events})
     if not parsed.descriptions:
         return parsed
     document = copy.deepcopy(parsed.document)
@@ -31,7 +35,8 @@ def keep_stated_values(parsed: ImportResult, known_events: Collection[str | None
             event.setdefault("envelope", "none")
     for topic in document.get("topics", []):
         if f"topics[{topic.get('name')}].consumer_groups" in guessed:
-            topic.pop("consumer_groups", None)
+            # The empty list still says that the described system reads this topic.
+            topic["consumer_groups"] = []
     return replace(parsed, document=document, understood=tuple(_iter_remaining_notes(parsed.understood)))
 
 

@@ -10,7 +10,8 @@ from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
-from tests.console.authoring.importing.test_imports import get_current_draft, resubmit, upload_file
+from tests.console.authoring.importing.previews import resubmit, upload_file
+from tests.console.authoring.importing.test_imports import get_current_draft
 from tests.console.browsing import browse, markup, text
 from tests.drafts import save_section
 from tests.registry.formats.importers.documents.test_design_documents import AGREEMENT, build_word

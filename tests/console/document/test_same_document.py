@@ -44,7 +44,7 @@ def page(draft, ann, cora):
 
 def read_page(reader):
     page = parse(browse(reader).get(DESIGN).content).find(id="document")
-    for element in page.select(".no-print, .print-only, .visually-hidden, svg, summary, #descriptions"):
+    for element in page.select(".no-print, .print-only, .visually-hidden, svg, #descriptions"):
         element.extract()
     return page
 

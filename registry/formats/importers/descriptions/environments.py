@@ -35,19 +35,15 @@ def guess_environment(address: str, *descriptions: str) -> tuple[str, bool]:
     host, rest = (match[1], lowered[match.end() :]) if match else ("", lowered)
     if _LOOPBACK.fullmatch(host):
         return "local", True
-    for text in (
-        *(description[:MAX_LENGTH].lower() for description in descriptions),
-        _strip_registered_domain(host),
-        rest,
-    ):
-        if environment := _find_environment(text):
-            return environment, True
+    for text in (*descriptions, _strip_registered_domain(host), rest):
+        if environments := list_named_environments(text):
+            return environments[0], True
     return "production", False
 
 
-def _find_environment(text: str) -> str | None:
-    joined = _NEGATED.sub(" ", _JOINED.sub(r"\1prod", text))
-    return next((_ENVIRONMENTS[word] for word in _WORD.findall(joined) if word in _ENVIRONMENTS), None)
+def list_named_environments(text: str) -> list[str]:
+    joined = _NEGATED.sub(" ", _JOINED.sub(r"\1prod", text[:MAX_LENGTH].lower()))
+    return [_ENVIRONMENTS[word] for word in _WORD.findall(joined) if word in _ENVIRONMENTS]
 
 
 def _strip_registered_domain(host: str) -> str:

@@ -6,7 +6,7 @@ from typing import Any
 from ..base import Path
 from ..coercion import as_dict, as_list, as_text, make_unique, to_line, to_url
 from ..report import ImportReport
-from .environments import guess_environment
+from .environments import guess_environment, list_named_environments
 from .paths import Operation
 
 Servers = list[tuple[Path, Any]]
@@ -49,7 +49,10 @@ def read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterat
             report.note_left_out(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
             continue
         description, name = as_text(server.get("description")), as_text(server.get("name"))
-        guesses.append((path, address, *guess_environment(address, description, name)))
+        environment, is_named = guess_environment(address, description, name)
+        guesses.append((path, address, environment, is_named))
+        if set(list_named_environments(f"{description}. {name}")) == {environment}:
+            report.stated_urls.add(address)
     # A server that is called production comes before one that is only assumed to be.
     named_first = sorted(guesses, key=lambda guess: not guess[-1])
     used_names: set[str] = set()

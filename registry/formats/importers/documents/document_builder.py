@@ -31,6 +31,8 @@ LIVE_FIELDS = {
     "contract.base_urls": ("url",),
     "contract.errors": ("action",),
     "operation": ("path",),
+    "topics": ("broker", "kind", "key", "dead_letter"),
+    "ordering": ("guarantee", "scope"),
     "deduplication": ("window",),
     "monitoring.tracing": ("headers", "sampling"),
 }

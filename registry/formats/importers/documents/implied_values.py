@@ -10,7 +10,7 @@ from ..report import ImportReport
 from .phrases import parse_system
 from .template import Values
 
-_PARTITIONING = re.compile(r"(?i)(?:Kafka )?partition(?:ed)? by (\w+)\.?")
+PARTITIONING = re.compile(r"(?i)(?:Kafka )?partition(?:ed)? by (\w+)\.?")
 
 
 def add_implied_values(document: Values, report: ImportReport) -> None:
@@ -39,7 +39,7 @@ def _complete_topics(document: Values, report: ImportReport) -> None:
         if topic.get("partitions", 1) > 1 and "kind" not in topic:
             topic["kind"] = "topic"
             report.note_guessed((), "topics", f"{topic.get('name')} is a topic, because it has partitions.")
-        if key := _PARTITIONING.fullmatch(ordering_notes.get(topic.get("name"), "")):
+        if key := PARTITIONING.fullmatch(ordering_notes.get(topic.get("name"), "")):
             topic.setdefault("key", key[1])
         if topic.get("name") == topology.get("queue", ""):
             topic.setdefault("dead_letter", topology.get("dead_letter_queue"))

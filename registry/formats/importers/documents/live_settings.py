@@ -89,7 +89,7 @@ def _build_block(lines: Sequence[str], place: Place, values: list[LiveValue], wo
     if words[MAX_QUOTATIONS:]:
         words[MAX_QUOTATIONS:] = [Setting(words[MAX_QUOTATIONS].line, [], "… and more: see the file.")]
     rows = sorted([*settings.values(), *words])
-    return SettingBlock(place.title, [*settings.values()], rows, bool(word_lines), ".policy." in values[0].pointer)
+    return SettingBlock(place.title, [*settings.values()], rows, tuple(word_lines), ".policy." in values[0].pointer)
 
 
 def _quote(lines: Sequence[str], line: int) -> str:

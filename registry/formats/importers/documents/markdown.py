@@ -30,6 +30,7 @@ from .implied_values import add_implied_values
 from .leftovers import Place
 from .parsed_values import ExplicitItem
 from .phrases import parse_name
+from .remarks import has_extra_words
 from .synonyms import to_template_label
 from .table_reader import TableReader
 from .template import PAIRS, REQUIRED, ROWS, ValueParser, Values, ignore_value
@@ -139,8 +140,9 @@ class MarkdownReader(TableReader):
         place.contract = self.contract.get("name") or ""
         if is_known and not is_plain and self.place not in ("contract", "event", "different"):
             place.has_own_words = self.place in POLICY_PLACES or has_own_remark(title)
-        elif self.place == "contract" and self.can_ask:
-            place.has_own_words = has_own_remark(title.removesuffix(" (if applicable)"))
+        if is_known and not is_plain and not place.has_own_words and self._has_extra_words(block):
+            place.has_own_words = self.can_ask
+            place.word_lines.append(block.line)
         if name := self.offered_names.get(block.line):
             place.has_own_words = True
             self.live_values.append(LiveValue(block.line, place, "", {}, {"contract": name}))
@@ -148,6 +150,15 @@ class MarkdownReader(TableReader):
         self.enclosing_places.append(place)
         if place.has_own_words or not is_known:
             self.left_lines.add(block.line)
+
+    def _has_extra_words(self, heading: Heading) -> bool:
+        if heading == self.title or self.place in ("cover", "event"):
+            return False
+        title = to_plain_text(heading.title).removesuffix(" (if applicable)")
+        named = _ITEM_HEADING.fullmatch(title)
+        if named and self.place in ("contract", "operation", "different"):
+            return not NOTHING.fullmatch(named[2]) and has_extra_words(named[2])
+        return not self.is_export and self.place == "contract" and has_extra_words(title)
 
     def _find_condition(self, title: str) -> str:
         """An unknown heading beside that of the contract may begin another contract."""

@@ -17,6 +17,7 @@ from .label_tables import has_one_value_column, is_header
 from .measures import append_unit, build_window_parser
 from .parsed_values import ExplicitItem
 from .phrases import CHOICES
+from .remarks import has_remark, move_remark_to_notes
 from .settings import parse_setting
 from .synonyms import to_template_columns, to_template_label
 from .template import (
@@ -249,6 +250,10 @@ class TableReader(DocumentBuilder, ABC):
                 item |= values
         if own_action:
             item["notes"] = " — ".join(filter(None, (own_action, item.get("notes"))))
+        if place == "errors" and self.can_ask and not self.is_export:
+            move_remark_to_notes(item)
+        if place == "base urls" and item.get("environment") and item.get("url"):
+            self.report.stated_urls.add(item["url"])
         self.values_by_line += [(line, field, value) for field, value in item.items()]
         dashed = any(cell.strip() for cell in cells) and all(NOTHING.fullmatch(cell) for cell in cells)
         if item or (dashed and self.is_export):
@@ -256,7 +261,7 @@ class TableReader(DocumentBuilder, ABC):
             holder = self.resolve_part(".".join(holders)) if holders else self.document
             holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
             self.note_live(line, target, item, item)
-            if place == "errors" and {"action", "notes"} <= item.keys() and not self.is_export:
+            if has_remark(place, item) and not self.is_export:
                 self.places[-1].word_lines.append(line)
             self.note_taken(line, target, _format_row(cells)[:300])
         elif all(NOTHING.fullmatch(cell) for cell in cells):

@@ -3,10 +3,9 @@
 import pytest
 from bs4 import BeautifulSoup
 
-from console.authoring.importing.setting_texts import describe_setting
 from registry.formats.importers import ImportOptions, read
-from registry.models import Environment, System, Team
-from tests.console.authoring.importing.test_imports import resubmit, upload_file
+from registry.models import System, Team
+from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.landscape import get_group
 from tests.registry.formats.importers.documents.test_shapes import CONTRACT
 
@@ -72,12 +71,11 @@ def test_a_comment_of_word_stands_with_the_text_that_it_is_about(kind):
 
 
 @pytest.mark.slow
-def test_the_preview_shows_a_urls_environment_and_the_approvals_that_it_drops(client, ann, catalog):
+def test_the_preview_asks_for_a_urls_environment_and_shows_the_approvals_that_it_drops(client, ann, catalog):
     client.force_login(ann)
-    Environment.objects.filter(slug="local").delete()
     approval = "## Approval\n\n| Role | Name | Date | Signature |\n|--|--|--|--|\n| Approver | Zed | | After a test |"
     page = upload_file(client, CONTRACT + ENDPOINT.replace("uat.example.com", "127.0.0.1") + approval, "a.md")
-    assert "Environment: staging (guessed)" in select_text(page, "#live-settings")
+    assert "each URL for? https://127.0.0.1" in select_text(page, "#live-settings")
     assert "After a test" in select_text(page, "section[aria-labelledby=not-kept]")
     assert not page.context["preview"].record.notes
 
@@ -94,12 +92,6 @@ def test_only_an_administrator_adds_the_team_that_a_document_names(client, ann, 
     resubmit(client, page, name="Prices", create="1", **{"team:till": "shop-floor"})
     assert Team.objects.filter(name="Shop Floor").exists() == is_administrator
     assert bool(System.objects.get(slug="till").team) == is_administrator
-
-
-def test_an_unticked_endpoint_names_the_environment_that_it_would_get():
-    [block] = read_ticked(f"{ENDPOINT}For now.").setting_blocks
-    [base_url] = read_ticked(f"{ENDPOINT}For now.", range(30)).document["contracts"][0]["base_urls"]
-    assert f"Environment: {base_url['environment']} (guessed)" in describe_setting(block.settings[0], {})
 
 
 def test_unread_settings_keep_the_heading_above_them():

@@ -6,11 +6,11 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from registry.models import Environment, Integration, Person, Revision, Team
+from registry.models import Integration, Person, Revision, Team
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.authoring.importing.test_imports import IMPORT_INTO_DRAFT, resubmit, upload_file
+from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, choose_environment, resubmit, upload_file
 from tests.console.browsing import text
 
 ADDRESS = "http://127.0.0.1:8511"
@@ -43,29 +43,33 @@ def tick_all(browser: Client, page: Any) -> Any:
     return resubmit(browser, page, accept=keys)
 
 
-def list_addresses(page: Any) -> list[tuple[str, str]]:
+def list_addresses(page: Any) -> list[tuple[str | None, str]]:
     return [(row.environment, row.url) for row in page.context["preview"].record.contracts[0].base_urls]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("content", "name"), [(STOCK, "stock.yaml"), (SHIPPING, "shipping.md")])
-@pytest.mark.parametrize(
-    ("missing", "expected"), [((), "local"), (("local",), "staging"), (("local", "staging"), "production")]
-)
-def test_a_guessed_environment_exists(
-    browser: Client, content: str, name: str, missing: tuple[str, ...], expected: str
+@pytest.mark.parametrize("address", [ADDRESS, "https://stock-sit.example.com", "https://prod.example.com"])
+def test_an_environment_that_the_file_does_not_state_is_asked(
+    browser: Client, content: str, name: str, address: str
 ) -> None:
-    Environment.objects.filter(slug__in=missing).delete()
-    page = tick_all(browser, upload_file(browser, content, name))
-    assert list_addresses(page) == [(expected, ADDRESS)]
-    assert text(page).count(f"{ADDRESS} is the base URL in") == text(page).count(f"base URL in {expected}.") == 1
+    page = tick_all(browser, upload_file(browser, content.replace(ADDRESS, address), name))
+    assert list_addresses(page) == [(None, address)]
+    assert "The environment is not named." in text(page)
+    for answer, expected in (("staging", [("staging", address)]), ("-", []), ("moon", [(None, address)])):
+        assert list_addresses(resubmit(browser, page, **choose_environment(page, answer))) == expected
 
 
-def test_an_address_without_a_free_environment_is_left_out(browser: Client) -> None:
-    Environment.objects.filter(is_production=False).delete()
-    page = upload_file(browser, STOCK.replace("servers: [", "servers: [{url: 'https://stock.example.com'}, "))
-    assert list_addresses(page) == [("production", "https://stock.example.com")]
-    assert f"{ADDRESS} is left out" in text(page)
+@pytest.mark.parametrize(
+    ("description", "environments"),
+    [("Production", ["production"]), ("Mock server", []), ("Sandbox", [None]), ("Production-like staging", [None])],
+)
+def test_an_environment_that_the_file_states_is_preselected(
+    browser: Client, description: str, environments: list[str]
+) -> None:
+    page = upload_file(browser, STOCK.replace(f'"{ADDRESS}"', f'"https://a.example", description: {description}'))
+    for preview in (page, resubmit(browser, page)):
+        assert [environment for environment, _ in list_addresses(preview)] == environments
 
 
 def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revision, ann: Person) -> None:
@@ -74,7 +78,7 @@ def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revi
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     page = upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT)
     assert list_addresses(page) == [("production", ADDRESS)]
-    assert f"{ADDRESS} is already the base URL in production." in text(page)
+    assert f"{ADDRESS} is already in the draft, for production." in text(page)
 
 
 def test_a_ticked_operation_decides_an_open_type(browser: Client) -> None:
@@ -92,7 +96,8 @@ def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) ->
 def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     browser: Client, draft: Revision, ann: Person, cora: Person, sign: landscape.Signs
 ) -> None:
-    resubmit(browser, upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT), create="1")
+    page = upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT)
+    resubmit(browser, page, create="1", **choose_environment(page, "local"))
     draft = Revision.objects.get(pk=draft.pk)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))
     draft = revisions.start_draft(Integration.objects.get(), by=ann)

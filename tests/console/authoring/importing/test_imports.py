@@ -15,14 +15,12 @@ from registry.models import Event, Integration, Membership, Person, Revision, Sy
 from registry.services.review import submitting
 from tests import landscape
 from tests.api.authoring.test_imports import BODIES
+from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
 from tests.console.browsing import form, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
 from tests.registry.formats.importers.test_keyless_writes import PAYOUTS, describe, list_repeated_calls
-
-NEW = "/integrations/new/"
-IMPORT_INTO_DRAFT = "/integrations/orders-to-payments/import/"
 
 
 @pytest.fixture
@@ -30,19 +28,6 @@ def browser(client: Client, ann: Person, catalog: landscape.Catalog) -> Client:
     """Ann's browser."""
     client.force_login(ann)
     return client
-
-
-def upload_file(browser: Client, content: str | bytes, name: str = "file.yaml", url: str = NEW) -> Any:
-    """Upload a file and return the resulting page."""
-    data = content.encode() if isinstance(content, str) else content
-    return browser.post(
-        url, {"start": "rest", "text": "", "format": "", "file": SimpleUploadedFile(name, data)}, follow=True
-    )
-
-
-def resubmit(browser: Client, page: Any, **said: Any) -> Any:
-    """Submit the form of the preview again, with some values changed."""
-    return browser.post(page.request["PATH_INFO"], form(page) | said)
 
 
 def get_current_draft(slug: str) -> Revision:

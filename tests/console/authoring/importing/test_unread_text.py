@@ -4,7 +4,7 @@ import pytest
 from django.urls import reverse
 
 from registry.models import Revision
-from tests.console.authoring.importing.test_imports import IMPORT_INTO_DRAFT, resubmit, upload_file
+from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import text as read_page
 from tests.registry.formats.importers.documents.test_shapes import CONTRACT
 

@@ -110,7 +110,7 @@ def test_several_contracts_keep_their_own_security():
 
 
 @pytest.mark.slow
-def test_archive_has_a_file_per_contract_and_reports_failed_exports():
+def test_archive_has_a_file_per_contract_and_reports_failed_exports(db):
     record = {
         "contracts": [build_rest_contract("a"), build_rest_contract("b")],
         "events": [{"name": "placed", "example": "{"}],

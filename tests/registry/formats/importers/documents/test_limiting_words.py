@@ -89,7 +89,7 @@ def find_fault(value, words, blocks, name):
     if value.stored in json.dumps(ticked.document):
         if words not in str(preview.setting_blocks):
             return "offered without its words"
-        if words not in str(ticked.document.get("notes")):
+        if words not in str(ticked.document):
             return "reviewers don't see its words"
     answer = import_blocks(blocks, name, None)
     guesses = [note.text for note in answer.understood if note.kind == "guessed"]
@@ -258,3 +258,43 @@ def test_the_registrys_own_export_needs_no_tick():
     fields = get_fields(read(read_sample("filled.md"), "a.md"))
     text = export("markdown", documents.parse(fields))
     assert get_fields(read(text, "a.md", options=ImportOptions(ticked_lines=()))) == fields
+
+
+TABLES = {
+    '"action"': ("Error Handling", "HTTP Status | Error Code | Consumer Action", "500 | BROKEN | Fail fast"),
+    '"guarantee"': (
+        "4.3 Ordering Guarantees",
+        "Integration | Ordering | Scope | Notes",
+        "a | Strict order | Per id | ",
+    ),
+    '"dead_letter"': ("4.2 Topics / Queues", "Topic/Queue | Partitions | Dead letters", "a | 3 | a.dlq"),
+    '"url"': ("Base URLs", "Environment | URL", "production | https://a.example"),
+    '"window"': ("4.4 Idempotency Strategy", "Setting | Value", "Deduplication window | 7 days"),
+    '"read_ms"': ("Timeout Configuration", "Timeout Type | Value", "Read timeout | 7s"),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("form", ["{} - {}", "{} ({})", "{}, {}", "{} {}"])
+def test_extra_words_in_any_heading_or_cell_hold_its_live_value_back(form):
+    faults = []
+    for stored, (heading, head, row) in TABLES.items():
+        texts = ["3.2 Integration: Bike Docks", heading, *row.split(" | ")]
+        is_in_contract = not heading[0].isdigit()
+        for position in (None, *range(0 if is_in_contract else 1, len(texts))):
+            contract, title, *cells = (
+                form.format(text, "staging only") if index == position else text for index, text in enumerate(texts)
+            )
+            blocks = [(3, contract), (4 if is_in_contract else 3, title), ("table", [head.split(" | "), cells])]
+            fault = find_fault(LiveValue("", "", "", stored), "staging only", blocks, "a.md")
+            if fault != ("taken without a tick" if position is None else ""):
+                faults.append(f"{contract}, {title}, {cells}: {fault}")
+    assert not faults, "\n".join(faults)
+
+
+@pytest.mark.parametrize(
+    ("cell", "code"), [("BROKEN (reads only)", "BROKEN"), ("Bad Request", "Bad Request"), ("A1 or B2", "A1 or B2")]
+)
+def test_only_the_console_takes_a_remark_out_of_an_error_code(cell, code):
+    text = f"#### Errors\n\n| Status | Error Code | Action |\n|--|--|--|\n| 500 | {cell} | Fail fast |"
+    assert [read_contract(text, lines)[0]["errors"][0]["code"] for lines in (range(30), None)] == [code, cell]

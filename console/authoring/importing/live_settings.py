@@ -1,0 +1,88 @@
+"""The values of an imported file that services will follow, with which every preview begins."""
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from itertools import chain
+
+from console.authoring.importing.import_preview import Preview
+from console.authoring.importing.setting_texts import describe_setting
+from console.document.blocks.listing import build_tree
+from registry.formats.importers.base import SettingBlock
+
+_SERVED = re.compile(
+    r"contracts\.\*\.(idempotent|idempotency_header|base_urls\.\*\.url|errors\.\*\.action"
+    r"|policy\..*(?<!operation)(?<!environment))"
+    r"|topics\.\*\.(broker|kind|key|dead_letter)|ordering\.\*\.(guarantee|scope)|deduplication\.window"
+    r"|monitoring\.tracing\.(headers|sampling\.\*\.percent)"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    text: str
+    """What was read. Empty for other words."""
+    quotation: str
+    line: int = 0
+
+
+@dataclass(slots=True, kw_only=True)
+class Group:
+    """Values that the same words may limit, and that are therefore one decision."""
+
+    title: str
+    rows: list[Row] = field(default_factory=list)
+    needs_ticks: bool = False
+    is_ticked: bool = False
+    quoted_under: list[str] = field(default_factory=list)
+    """The titles of earlier groups whose words concern this one too."""
+
+    @property
+    def lines(self) -> list[int]:
+        return [row.line for row in self.rows if row.text]
+
+
+def list_groups(preview: Preview) -> list[Group]:
+    if preview.parsed.format == "markdown":
+        return list(_group_by_words(preview.parsed.setting_blocks, preview.answers.ticked_lines))
+    return list(_group_by_block(preview))
+
+
+def _group_by_words(blocks: Collection[SettingBlock], ticked_lines: Collection[int]) -> Iterator[Group]:
+    """Those that need a decision come first, and then retries, timeouts and limits."""
+    by_words = defaultdict(list)
+    for block in blocks:
+        by_words[block.word_lines].append(block)
+    plain_blocks = sorted(by_words.pop((), []), key=lambda block: not block.is_policy)
+    titles_by_line: dict[int, str] = {}
+    for first, *others in (*by_words.values(), *([block] for block in plain_blocks)):
+        group = Group(title=first.title, needs_ticks=first.needs_ticks)
+        if others:
+            group.title += f" and {len(others)} more"
+        quoted_under = (titles_by_line[line] for line in first.word_lines if line in titles_by_line)
+        group.quoted_under = list(dict.fromkeys(quoted_under))
+        for setting in (*first.rows, *chain.from_iterable(block.settings for block in others)):
+            if setting.values or setting.line not in titles_by_line:
+                group.rows.append(Row(describe_setting(setting), setting.quotation, setting.line))
+                titles_by_line[setting.line] = first.title
+        group.is_ticked = all(line in ticked_lines for line in group.lines)
+        yield group
+
+
+def _group_by_block(preview: Preview) -> Iterator[Group]:
+    """An API description or a record has no other words. The report says where each value comes from."""
+    sources = {note.target_pointer: note.text for note in preview.parsed.understood}
+    groups: dict[str, Group] = {}
+    for block in build_tree(preview.imported).walk_blocks():
+        # There may be hundreds of these, with one value each.
+        outer = block.parent if block.parent and block.pattern == "contracts.*.policy.operations.*" else block
+        for node in () if block.block.folds_in_long_list else block.walk_block():
+            is_asked = bool(preview.urls) and node.spec.name == "url"
+            if node.is_value and node.stored not in (None, ()) and _SERVED.fullmatch(node.pattern) and not is_asked:
+                label = node.label_in_block if outer is block else f"{block.short_title}, {node.label}"
+                row = Row(
+                    f"{label.replace(': ', ', ')}: {node.spec.format_value(node.stored)}", sources.get(node.pointer, "")
+                )
+                groups.setdefault(outer.address, Group(title=outer.block_path)).rows.append(row)
+    yield from groups.values()

@@ -1,0 +1,41 @@
+"""Finds the words in a name or a cell that say more than the value. They may limit the live values beside them."""
+
+import re
+
+from ..descriptions.environments import list_named_environments
+from .blanks import is_template_text
+from .headings import CONDITION
+from .implied_values import PARTITIONING
+from .template import Values
+
+MAX_CODE_LENGTH = 300
+_SEPARATOR = re.compile(r"\s[-/|]+\s|[–—(\[,;:]")
+_CODE_WITH_REMARK = re.compile(
+    r"(?P<code>[\w.-]+(?= ?[(\[]| [-–—] )|[A-Z][A-Z0-9_.]+(?=[,;:]? (?!or |and ).*[a-z]))"
+    r"[\s,;:(\[–—-]+(?P<remark>.*[^)\]])[)\]]?"
+)
+
+
+def has_extra_words(name: str) -> bool:
+    """Whether a name goes on after a dash or a comma, or has a further word for an environment or a condition."""
+    if _SEPARATOR.search(name):
+        return True
+    return " " in name and bool(CONDITION.search(name) or list_named_environments(name))
+
+
+def has_remark(place: str, row: Values) -> bool:
+    notes = row.get("notes") or ""
+    if place == "errors":
+        return "action" in row and bool(notes or _CODE_WITH_REMARK.fullmatch((row.get("code") or "")[:MAX_CODE_LENGTH]))
+    if place == "ordering":
+        is_usual = is_template_text(notes) or PARTITIONING.fullmatch(notes)
+        return not is_usual or has_extra_words((row.get("scope") or "").replace(",", ""))
+    return False
+
+
+def move_remark_to_notes(error_row: Values) -> None:
+    """With its remark, a code would match no response."""
+    code = error_row.get("code") or ""
+    if len(code) <= MAX_CODE_LENGTH and (match := _CODE_WITH_REMARK.fullmatch(code)):
+        error_row["code"] = match["code"]
+        error_row["notes"] = " — ".join(filter(None, (match["remark"], error_row.get("notes"))))
