@@ -6,7 +6,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from bench import machine, performance
-from bench.pages.visitors import measure_in_turns, visit_demo
+from bench.deployment import deploy
+from bench.pages.visitors import extract_commit, measure_in_turns, start_visitor, visit_demo
+from server.places import PROJECT
 
 AGAINST_SMALL_RECORD = {
     "an edit with ten contracts, against one": ("edit 1", "edit 10", 1.5),
@@ -19,14 +21,27 @@ def format_row(name: str, cost: str, ratio: float, goal: float) -> str:
     return f"| {name} | {cost} | {ratio:.2f} | {goal}, {verdict} |\n"
 
 
+def compare_with_commit(script: str, commit: str, rounds: int) -> None:
+    with deploy() as site:
+        site.fill(PROJECT)
+        with start_visitor(site, script, extract_commit(site, commit)) as old, start_visitor(site, script) as new:
+            for task in ("read usual", "read 42", "edit 1", "edit 10", "read approved"):
+                seconds, ratio = measure_in_turns((old, task), (new, task), rounds)
+                print(f"{task}: {seconds * 1000:.0f} ms, {ratio:.2f} times {commit}")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=21)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
+    parser.add_argument("--against", metavar="COMMIT", help="compare with an earlier commit instead")
     options = parser.parse_args()
     script = (
         f"import runpy; runpy.run_path({str(Path(__file__).with_name('document_visitor.py'))!r}, run_name='__main__')"
     )
+    if options.against:
+        compare_with_commit(script, options.against, options.rounds)
+        return
     rows = []
     with visit_demo(script) as visit:
         for name, (small, large, goal) in AGAINST_SMALL_RECORD.items():

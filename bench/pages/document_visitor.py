@@ -1,9 +1,11 @@
 """Runs in the Django shell. Reads the name of a task, and prints its processor time or its bytes."""
 
+import copy
 import html
 import itertools
 import json
 import logging
+import os
 import re
 import sys
 
@@ -30,7 +32,7 @@ class DraftPage:
         if size != "usual":
             copies = [contract | {"name": f"api-{number}"} for number in range(1, int(size))]
             version.document["contracts"] = [contract, *copies]
-        slug = f"draft-{size}"
+        slug = f"draft-{size}-{os.getpid()}"
         integrations.create(name=slug, slug=slug, document=version.document, by=ann)
         self.url = f"/integrations/{slug}/design/"
         self.seen = str(contract["policy"]["retry"]["attempt_timeout_ms"])
@@ -66,6 +68,8 @@ def read_remarks(markup: str) -> dict[str, str]:
 def main() -> None:
     logging.disable(logging.INFO)
     pages = {size: DraftPage(size) for size in ("usual", "1", "10", "42")}
+    pages["approved"] = copy.copy(pages["usual"])
+    pages["approved"].url = "/integrations/orders-to-payments/design/"
     read_clock = make_clock(connection)
     for line in sys.stdin:
         task, size = line.split()

@@ -136,3 +136,51 @@ def test_a_sentence_typed_into_a_choice_chooses_nothing(visit):
     expect(author.page.locator("#edit-remarks")).to_contain_text("takes one of its choices")
     author.finish()
     assert load_document() == before
+
+
+LIST_COVERED = """menu => {
+    const own = menu.getBoundingClientRect();
+    const overlaps = (box) =>
+        box.left < own.right && box.right > own.left && box.top < own.bottom && box.bottom > own.top;
+    const values = [...document.querySelectorAll(".value")].filter((value) => value.checkVisibility());
+    return values.filter((value) => [...value.getClientRects()].some(overlaps)).map(({ id }) => id);
+}"""
+
+
+def test_a_values_menu_covers_no_value_and_can_be_reached(visit):
+    page = visit("ann", "")
+    for value in page.locator(".policy .value:visible, [data-list=parties] .value:not(.is-new)").all()[::-1]:
+        value.hover(position={"x": 2, "y": 8})
+        assert value.locator(".value-link").evaluate(LIST_COVERED) == []
+    value = find_value(page, "contracts.0.policy.timeouts.connect_ms")
+    value.hover()
+    link = value.get_by_role("link", name="Comment")
+    box = link.bounding_box()
+    page.mouse.move(box["x"] + 5, box["y"] + 8, steps=12)
+    link.click()
+    expect(page.locator(".comment-form [name=path]")).to_have_value("contracts.~0.policy.timeouts.connect_ms")
+
+
+def test_tab_reaches_the_values_and_a_message_ends(visit):
+    page = visit("ann", "")
+    Author(page).wait()
+    page.clock.install()
+    page.locator("#document").focus()
+    purpose = find_value(page, "overview.purpose")
+    for _ in range(3):
+        if not purpose.evaluate("value => value === document.activeElement"):
+            page.keyboard.press("Tab")
+    expect(purpose).to_be_focused()
+    page.keyboard.press("x")
+    expect(page.locator("#edit-remarks")).to_contain_text("No field is open.")
+    page.clock.fast_forward(12_000)
+    expect(page.locator("#edit-remarks")).to_be_empty()
+    page.keyboard.press("Enter")
+    expect(purpose.locator(".entry")).to_be_focused()
+
+
+def test_a_new_operation_offers_its_response(visit):
+    author = Author(visit("ann", ""))
+    author.add("contracts.0.operations", "POST /bikes")
+    author.page.get_by_role("button", name="Add a response").last.click()
+    expect(author.page.locator("[name$='.responses.0.status']")).to_be_focused()

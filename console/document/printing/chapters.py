@@ -37,6 +37,7 @@ UNTITLED_BLOCKS = ("parties", "overview.custom_fields")
 GROUPED_BLOCKS = ("contracts.*.policy.", "contracts.*.operations.", "contracts.*.definition.frames.")
 MAX_KEPT_LINES = 25
 LINE_LENGTH = 100
+LINE_HEIGHT_MM = 5
 
 
 def write_chapters(
@@ -59,6 +60,7 @@ class _PageWriter:
         self.purpose = Note(text=sheet.record.overview.purpose)
         self.notes = NoteWriter([*sheet.record.notes, self.purpose], files)
         self.heading_level = 1
+        self.last_block = sheet.root
 
     def write_children(self, parent: Tag, node: Node) -> Iterator[Block]:
         stresses_values = node.is_block and node.block.is_row
@@ -72,7 +74,11 @@ class _PageWriter:
 
     def _write_element(self, element: Tag, node: Node) -> Iterator[Block]:
         if has_class(element, "doc-block"):
-            yield from self._write_block(element)
+            block = self.sheet.root.descend(str(element["id"]).removeprefix("block-"))
+            if explained_block := find_explained_block(block):
+                yield from self._write_paragraph(element, block, explained_block)
+            else:
+                yield from self._write_block(element, block)
         elif element.name in (*LEVELS, "h5"):
             yield self._write_heading(element, node)
         elif element.name == "dl":
@@ -92,8 +98,22 @@ class _PageWriter:
         else:
             yield from self.write_children(element, node)
 
-    def _write_block(self, element: Tag) -> list[Block]:
-        node = self.sheet.root.descend(str(element["id"]).removeprefix("block-"))
+    def _write_paragraph(self, element: Tag, note: Node, block: Node) -> Iterator[Block]:
+        """The page has no heading for an empty block, and names it above the paragraph instead."""
+        if block is not self.last_block:
+            self.last_block = block
+            yield self._begin_section(block.block_title, f"h{block.block.heading_level or 3}", block)
+        if label := element.find("p", class_="term"):
+            label.extract()
+        blocks = list(self.write_children(element, note))
+        yield from (*_keep_with_next(blocks[:-1]), *blocks[-1:])
+
+    def _write_block(self, element: Tag, node: Node) -> list[Block]:
+        self.last_block = node
+        fold = element.find(class_="operation-fold")
+        if fold and (other_values := fold.find(class_="other-values")):
+            # After the last response, an operation's headers and parameters would read as that response's.
+            fold.insert(0, other_values)
         blocks = list(self.write_children(element, node))
         if blocks and node.pattern in UNTITLED_BLOCKS:
             blocks.insert(0, build_heading(2, node.block_title))
@@ -109,7 +129,10 @@ class _PageWriter:
             return build_paragraph(title, is_caption=True)
         if node.pattern == "notes.*" and not node.stored.title:
             title = node.block.title
-        self.heading_level = 4 if node.pattern.startswith(GROUPED_BLOCKS) else LEVELS[heading.name]
+        return self._begin_section(title, heading.name, node)
+
+    def _begin_section(self, title: str, tag_name: str, node: Node) -> Block:
+        self.heading_level = 4 if node.pattern.startswith(GROUPED_BLOCKS) else LEVELS[tag_name]
         return build_heading(self.heading_level, title)
 
     def _write_pairs(self, pairs: Tag, node: Node) -> Iterator[Block]:
@@ -148,6 +171,7 @@ def _keep_with_next(blocks: list[Block]) -> list[Block]:
     kept: list[Block] = []
     line_count = 0
     for block in reversed(blocks):
+        line_count += int(block.size[1]) // LINE_HEIGHT_MM
         for text in (block.text, *(" ".join(map(join_runs, row)) for row in block.rows)):
             line_count += len(text.splitlines()) + len(text) // LINE_LENGTH
         kept.insert(0, replace(block, keeps_with_next=True) if line_count <= MAX_KEPT_LINES else block)

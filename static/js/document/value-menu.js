@@ -19,7 +19,8 @@ function openMenu(value) {
   closeMenu();
   if (!value.isConnected || value.querySelector(".entry")) return;
   const menu = controls.create("span", { className: "value-link" });
-  const addLink = (ariaLabel) => menu.appendChild(controls.create("a", { ariaLabel, href: `#${value.id}`, tabIndex: -1 }));
+  const addLink = (ariaLabel) =>
+    menu.appendChild(controls.create("a", { ariaLabel, href: `#${value.id}`, tabIndex: -1 }));
   addLink("Link");
   if (documentPage.root.dataset.commentUrl) addLink("Comment").dataset.commentsOn = decodeURIComponent(value.id);
   value.append(menu);

@@ -103,7 +103,7 @@ def test_each_signed_sentence_is_printed_and_no_other_word(name, approved, cora)
     assert list_misplaced(page, read_chapters(name, cora), ".block-body p, .block-body dt") == []
     paragraphs = docx.Document(io.BytesIO(download("docx", cora))).paragraphs
     chapters = "\n".join(paragraph.text for paragraph in paragraphs).split("History and approval")[1]
-    assert {word for word in chapters.split() if word not in page.get_text()} <= {"Parties"}
+    assert {word for word in chapters.split() if word not in page.get_text()} <= {"Parties", "Example"}
 
 
 @pytest.mark.parametrize("name", ["markdown", "html"])
@@ -140,3 +140,9 @@ def test_a_system_that_is_no_party_has_its_name_and_json_is_indented(draft, ann)
     text = "\n".join(paragraph.text for paragraph in docx.Document(io.BytesIO(download("docx", ann))).paragraphs)
     assert "publishes it for Billing Desk." in text
     assert '{\n  "sum": 49.90\n}' in text
+
+
+def test_a_paragraph_on_an_empty_block_has_that_blocks_heading(draft, ann):
+    note = {"about": "contracts[a].policy.circuit_breaker", "text": "Later."}
+    store({"contracts": [{"name": "a", "protocol": "rest"}], "notes": [note]}, ann)
+    assert squeeze("Circuit breaker Later.") in read_chapters("docx", ann)

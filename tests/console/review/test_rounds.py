@@ -7,7 +7,7 @@ from registry.models import Revision
 from registry.services.authoring import description_updates, revisions
 from registry.services.review import reviews, submitting
 from tests.console.browsing import browse, text
-from tests.console.document.blocks import parse, read_text
+from tests.console.document.blocks import Window, parse, read_text
 from tests.drafts import save_section
 
 REVIEW = "/integrations/orders-to-payments/review/"
@@ -91,3 +91,11 @@ def test_a_changed_api_description_is_named_although_the_record_is_the_same(revi
     page = text(browse(cora).get(f"{REVIEW}?since=seen"))
     assert "No differences" not in page
     assert "The API description of payments-api has changed since that round." in page
+
+
+def test_the_next_rounds_note_starts_from_the_earlier_one(review, ann, cora):
+    reviews.request_changes(review, by=cora, comment="Say why.")
+    Window(browse(ann)).type("overview.purpose", "Pay the drivers.")
+    note = parse(browse(ann).get(REVIEW.replace("review", "submit")).content).find(id="change_note")
+    assert note.text == review.change_note != ""
+    assert "print only the last one" in read_text(note.parent)

@@ -51,6 +51,7 @@ class BodyWriter:
         if is_long and schema and self.types.build_table(schema).rows:
             self.is_shortened = True
         else:
+            yield Block("paragraph", rows=[[[Run("Example", is_italic=True)]]], keeps_with_next=True)
             yield build_code(example)
 
     def write_appendix(self) -> Iterator[Block]:

@@ -54,7 +54,8 @@
   // Lines of up to 130 characters fit, so that drawings made of characters keep their shape.
   let longest = calc.max(..part.text.split("\n").map(line => line.clusters().len()))
   show raw: set text(if longest > 96 { 6pt } else { 8pt })
-  block(width: 100%, fill: wash, inset: 7pt, radius: 3pt, breaking(100, raw(part.text, block: true)))
+  let is-long = part.text.split("\n").len() > 20 or part.text.len() > 2000
+  block(breakable: is-long, width: 100%, fill: wash, inset: 7pt, radius: 3pt, breaking(100, raw(part.text, block: true)))
 } else if part.kind == "picture" {
   picture(part)
 } else if part.kind == "item" {
@@ -68,6 +69,7 @@
   let (head, ..body) = part.rows.map(row => row.map(runs))
   set text(if head.len() > 7 { 7.5pt } else { 8.5pt })
   set table(fill: (_, row) => if row == 0 { wash })
+  show: block.with(breakable: body.len() > 6 or part.rows.any(row => repr(row).len() > 1500))
   breaking(calc.max(10, calc.min(28, calc.quo(90, head.len()))), table(columns: columns(part), table.header(..head.map(strong)), ..body.flatten()))
 } else {
   let cell = part.rows.first().first()
