@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from registry.design.compatibility import Effect
 from registry.design.compatibility.effects import Example
+from registry.design.record.field_names import spell_label
 
 MAX_OPEN_GROUPS = 8
 MAX_GROUPS = 300
@@ -50,4 +51,4 @@ def _build_group(effects: list[Effect]) -> Group:
     reaches = dict.fromkeys(name for names in dict.fromkeys(effect.reaches for effect in effects) for name in names)
     lines = [(effect.what, effect.example) for effect in effects]
     others = [] if list(reaches) == [subject] else list(reaches)
-    return Group(subject, lines[:MAX_LINES], len(lines[MAX_LINES:]), effects[0].reason, others)
+    return Group(spell_label(subject), lines[:MAX_LINES], len(lines[MAX_LINES:]), effects[0].reason, others)

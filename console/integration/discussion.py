@@ -18,7 +18,7 @@ from console.templatetags.editing import as_text
 from console.templatetags.notes import note_html
 from registry.access import permissions
 from registry.design.record import addresses, documents
-from registry.design.record.field_names import name_path
+from registry.design.record.field_names import spell_path
 from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.support.errors import DomainError
@@ -137,7 +137,7 @@ def locate_subject(revision: Revision, sheet: Sheet, comment: Thread | PendingCo
     pointer = revision.find_pointer(comment.place, comment.path)
     if pointer is not None:
         return pointer, name_subject(sheet, pointer)
-    return sheet.root.find_nearest_by_id(comment.place).pointer, f"{name_path(comment.path)} (deleted)"
+    return sheet.root.find_nearest_by_id(comment.place).pointer, f"{spell_path(comment.path)} (deleted)"
 
 
 def _has_changed(sheet: Sheet, thread: Thread, pointer: str) -> bool:
@@ -151,7 +151,7 @@ def _has_changed(sheet: Sheet, thread: Thread, pointer: str) -> bool:
 
 def name_subject(sheet: Sheet, path: str) -> str:
     node = sheet.root.find_nearest(path)
-    return name_place(node, sheet) if node.pointer == path else name_path(path)
+    return name_place(node, sheet) if node.pointer == path else spell_path(path)
 
 
 def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment) -> SafeString:

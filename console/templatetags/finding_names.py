@@ -9,7 +9,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.text.visible_text import make_visible
-from registry.design.record.field_names import name_path
+from registry.design.record.field_names import spell_path
 from registry.design.record.findings import Finding, RelatedPlace
 from registry.models import Environment, Integration, System
 
@@ -22,7 +22,7 @@ _PLACES = (
 """A slug can be an ordinary word, so only its place in the sentence tells that it is one."""
 _MARK = re.compile(r"<data-name (\w+)>([^<]*)</data-name>")
 register = template.Library()
-register.filter("place_name", name_path)
+register.filter("place_name", spell_path)
 
 
 @register.filter

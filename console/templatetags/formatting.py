@@ -21,7 +21,7 @@ from registry.design.compatibility import Effect
 from registry.design.quantities.plurals import join_words
 from registry.design.record import base, labels, pointers
 from registry.design.record.durations import UNIT_MS, format_amount
-from registry.design.record.field_names import name_field, rename_labels
+from registry.design.record.field_names import name_field, rename_labels, spell_label
 from registry.models import DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -34,6 +34,7 @@ register.simple_tag(icons.render_icon, name="icon")
 register.filter(highlight.keep_indents)
 register.filter(name_field)
 register.filter(rename_labels)
+register.filter(spell_label)
 register.filter("anchor", pointers.get_section)
 register.filter("invisible_characters", visible_text.describe_invisible)
 register.filter("section_title", labels.format_field)

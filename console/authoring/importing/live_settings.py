@@ -4,7 +4,6 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
-from itertools import chain
 
 from console.authoring.importing.import_preview import Preview
 from console.authoring.importing.setting_texts import describe_setting
@@ -25,6 +24,8 @@ class Row:
     """What was read. Empty for other words."""
     quotation: str
     line: int = 0
+    heading: str = ""
+    """Unless that is the title of its group."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -58,14 +59,14 @@ def _group_by_words(blocks: Collection[SettingBlock], ticked_lines: Collection[i
     titles_by_line: dict[int, str] = {}
     for first, *others in (*by_words.values(), *([block] for block in plain_blocks)):
         group = Group(title=first.title, needs_ticks=first.needs_ticks)
-        if others:
-            group.title += f" and {len(others)} more"
         quoted_under = (titles_by_line[line] for line in first.word_lines if line in titles_by_line)
         group.quoted_under = list(dict.fromkeys(quoted_under))
-        for setting in (*first.rows, *chain.from_iterable(block.settings for block in others)):
+        for setting in first.rows:
             if setting.values or setting.line not in titles_by_line:
                 group.rows.append(Row(describe_setting(setting), setting.quotation, setting.line))
                 titles_by_line[setting.line] = first.title
+        for block in others:
+            group.rows += [Row(describe_setting(own), own.quotation, own.line, block.title) for own in block.settings]
         group.is_ticked = all(line in ticked_lines for line in group.lines)
         yield group
 

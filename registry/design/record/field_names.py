@@ -64,6 +64,7 @@ NAMES = {
 """By the end of the field's path."""
 _NAMES_BY_LABEL = {labels.format_path(path): name for path, name in NAMES.items()}
 _LABEL = re.compile(rf"(?:Policy › )?\b({'|'.join(sorted(_NAMES_BY_LABEL, key=len, reverse=True))})\b")
+_LIST_STEP = re.compile(r"\b(Contract|Operation|Response|Frame|Header|Parameter|Error|Event|Topic|Metric)s › ")
 
 
 def find_name(path: str) -> str | None:
@@ -82,7 +83,12 @@ def name_path(pointer: str) -> str:
 
 def spell_path(pointer: str) -> str:
     """The same as a label in the document: "payments-api, Read timeout"."""
-    return name_path(pointer).replace(" › ", ", ")
+    return spell_label(labels.format_path(pointer))
+
+
+def spell_label(label: str) -> str:
+    """Reword a stored label: "api › Operations › pay › Headers" becomes "api, Operation pay, Headers"."""
+    return _LIST_STEP.sub(r"\1 ", rename_labels(label)).replace(" › ", ", ")
 
 
 def rename_labels(text: str) -> str:

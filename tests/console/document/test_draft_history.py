@@ -90,7 +90,7 @@ def test_undo_passes_over_what_a_colleague_has_built_on(mine, theirs):
     theirs.type("events.0.source", "/theirs")
     theirs.type("sla.rto", "1 hour")
     assert [mine.press("undo")["remarks"] for _ in range(4)] == [
-        ["Not undone: Error handling, Error 401: Code. Ben Osei has changed it since."],
+        ["Not undone: Code of error 401. Ben Osei has changed it since."],
         ["Not undone: Event order.PAID added. Ben Osei has changed it since."],
         ["Undone: Components, Gateway."],
         ["You have nothing to undo."],
@@ -193,4 +193,4 @@ def test_an_edit_is_named_after_what_was_typed_and_not_after_what_followed(mine)
     mine.look()
     mine.type("events.0.topic", "orders")
     mine.type("topics.0.name", "sales")
-    assert mine.press("undo")["remarks"] == ["Undone: Topics and queues, Topic orders: Name, and 1 more."]
+    assert mine.press("undo")["remarks"] == ["Undone: Name of topic orders, and 1 more."]

@@ -79,7 +79,7 @@ def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, 
     for page in pages:
         assert "Production stays rolled back to 1.0." in text(page)
         assert "“Checkouts time out”" in text(page)
-        assert "payments-api › Connect timeout 500 ms 700 ms rolled back" in text(page)
+        assert "payments-api, Connect timeout 500 ms 700 ms rolled back" in text(page)
     assert "1.2 is approved and served in Local and Staging immediately." in text(pages[-1])
     signed = client.post(SIGN, form(pages[-1]) | {"password": "zoe"}, follow=True)
     assert "Version 1.2 is approved. It is not served in Production, which stays rolled back." in text(signed)
