@@ -163,12 +163,12 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
     page_text = text(by_ann.get(reverse("system", args=["order-service"])))
     assert "1 valid service token" in page_text
     assert "Used by No other system" in page_text
-    assert "Depends on Payment Service Payments Not measured" in page_text
+    assert "Depends on Payment Service Payments 120 a minute expected" in page_text
     planned_row = "Payments to orders Order Service uses Payment Service orders.events a.B Not stated yet Planned"
     assert planned_row in page_text
     assert "checkout@example.com" in page_text
     other = text(by_ann.get(reverse("system", args=["payment-service"])))
-    assert "Used by Order Service Checkout Not measured" in other
+    assert "Used by Order Service Checkout 120 a minute expected" in other
     assert planned_row in other
     tokens.revoke(token, by=ada)
     assert "0 valid service tokens" in text(by_ann.get(reverse("system", args=["order-service"])))

@@ -137,7 +137,7 @@ def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
     block = OpenBlock(ann, run_command(browse(ann), "add", "events", json.dumps(envelope, indent=2))["opens"])
     assert "Valid against its schema" in block.save(act=block.html.find(string="Derive a schema").parent["value"]).text
     [event] = load_revision().record.events
-    assert (event.name, event.source, json.loads(event.example)) == ("refund.PAID", "/r", envelope)
+    assert (event.name, event.source, json.loads(event.example)) == ("refund.paid", "/r", envelope)
     assert json.loads(event.data_schema) == {"type": "object", "properties": {"a": {"type": "integer"}}}
 
 

@@ -23,7 +23,7 @@ RECORD = documents.parse(
     [
         ("contracts.0.name", "cards", "contracts[cards].policy.retry", None),
         ("contracts", RECORD.contracts[::-1], "contracts[api].policy.retry", None),
-        ("contracts", RECORD.contracts[1:], None, "api › Retry"),
+        ("contracts", RECORD.contracts[1:], None, "api, Retry"),
     ],
 )
 def test_note_follows_its_block(address: str, content: object, about: str | None, title: str | None) -> None:

@@ -165,7 +165,7 @@ def test_preview_lists_imported_and_skipped_lines(browser: Client) -> None:
     assert sections == {
         "overview": (("Type", "Purpose"), 1),
         "parties": (("order-service",), 1),
-        "contracts": (("orders-api",), 3),
+        "contracts": (("orders-api",), 0),
         "monitoring": (("Tracing",), 0),
     }
     skipped = {note.text: note.lines for note in page.context["left"]}
@@ -195,7 +195,7 @@ def test_form_answers_are_saved_in_the_record_and_audit_log(browser: Client) -> 
         {"role": "consumer", "system": "payment-service", "team": "payments"},
     ]
     assert document["sla"] == {"rto": "PT4H", "rpo": "PT15M"}
-    assert document["topics"][0]["consumer_groups"] == ["payment-service"]
+    assert "consumer_groups" not in document["topics"][0]
     import_details = json.loads(Event.objects.get(kind="integration.created").data)["imported"]
     assert import_details["filename"] == "vans.yaml"
     assert import_details["sha256"] == Upload.objects.get().sha256

@@ -16,7 +16,8 @@ from tests.registry.formats.importers.corpus import LARGE_API, sample
 from tests.registry.formats.importers.test_against_file import KEY, READ, WRITE, describe_calls, describe_place
 from tests.registry.formats.importers.test_real_files import EXPECTED
 
-from .test_imports import get_current_draft, resubmit, upload_file
+from .previews import resubmit, upload_file
+from .test_imports import get_current_draft
 
 pytestmark = pytest.mark.slow
 IMPORT = "/integrations/slots/import/"
@@ -27,6 +28,9 @@ def import_draft(person, content, name, **answers):
     browser = browse(person)
     page = resubmit(browser, upload_file(browser, content, name), **ANSWERS)
     asked = {question: answer for question, answer in answers.items() if f'name="{question}"' in page.text}
+    urls = page.context["preview"].urls
+    free = iter({"production"} - {placed.environment for placed in urls})
+    asked |= {f"url:{placed.key}": next(free, "-") for placed in urls if not placed.environment}
     assert resubmit(browser, page, create="1", **asked).status_code == 302
     return get_current_draft("slots")
 
