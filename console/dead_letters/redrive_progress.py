@@ -1,18 +1,20 @@
 """The progress of a redrive as shown on its page: its waves, and the segments of its progress bar."""
 
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import asdict, dataclass
 from typing import Any
 
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from registry.dead_letters.redrives import differences, messages
+from registry.dead_letters.redrives import differences, messages, stored_selectors
 from registry.dead_letters.redrives.jobs import WAVES, Progress
 from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, RedriveJob
+from registry.support.errors import Invalid
 
 WIDTH, HEIGHT = 1_000, 10
 RESULT_STYLES = {
@@ -72,8 +74,10 @@ def build_title(job: RedriveJob, may_read: bool) -> str:
     if job.reason != NO_REASON:
         return job.reason
     title = format_count(job.total, "message") if job.total else "Messages"
-    search = job.selector.get("search") if may_read else ""
-    return f"{title}, {search}" if search else title
+    with suppress(Invalid):
+        if may_read and (search := stored_selectors.unseal(job).get("search")):
+            return f"{title}, {search}"
+    return title
 
 
 def list_own_differences(plan_differences: Iterable[Any], source: DeadLetterSource) -> list[dict[str, Any]]:

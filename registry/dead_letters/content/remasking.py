@@ -5,7 +5,7 @@ from typing import Any
 
 from django.contrib.postgres.fields import ArrayField
 from django.db import connection
-from django.db.models import Case, F, Func, TextField, Value, When
+from django.db.models import Case, F, Func, Q, TextField, Value, When
 
 from registry.dead_letters.collection import parsing, refreshing
 from registry.dead_letters.collection.parsing import TopicDesign
@@ -41,6 +41,7 @@ def hide_newly_masked(source: DeadLetterSource, before: Mapping[str, Any]) -> No
     if set(source.masked) - set(before["masked"]):
         _hide(source, Mask(before["masked"]), Mask(source.masked))
         _hide_errors(source)
+        _forget_searches(source)
     if source.masked != before["masked"]:
         source.searches.all().delete()
     has_new_searchable = set(source.searchable) - set(before["searchable"])
@@ -72,6 +73,12 @@ def _hide_errors(source: DeadLetterSource) -> None:
         rows.exclude(reason__regex=r"^\w*$").update(reason=HIDDEN)
     source.groups.update(root_class="", example="", location="", consumer="")
     source.letters.exclude(facts={}).update(facts={})
+
+
+def _forget_searches(source: DeadLetterSource) -> None:
+    """The title of a redrive quotes its search. One that has chosen its messages no longer needs it."""
+    jobs = source.redrives.filter(Q(total__gt=0) | Q(ended_at__isnull=False), selector__has_key="sealed_search")
+    jobs.update(selector=Func(F("selector"), template="%(expressions)s - 'sealed_search'"))
 
 
 def _hide_keys(source: DeadLetterSource) -> None:

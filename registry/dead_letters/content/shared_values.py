@@ -102,4 +102,4 @@ def _list_names(path: str) -> Iterator[str]:
 
 
 def _is_displayable(text: str) -> bool:
-    return len(text) <= MAX_LENGTH and text.isprintable()
+    return len(text) <= MAX_LENGTH and text.isprintable() and "\ufffd" not in text

@@ -74,6 +74,7 @@ class VisibleFields:
 
     def _add_scalar(self, path: str, scalar: Any) -> None:
         texts = list(hidden_values.list_scalars(scalar)) or [masking.format_header_value(scalar)]
+        texts = [text.encode(errors="surrogatepass").decode(errors="replace") for text in texts]
         if self.mask and HIDDEN in texts[0]:
             self.hidden_paths.add(path)
             return

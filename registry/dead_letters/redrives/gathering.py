@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from registry.dead_letters import edits, ledger, second_person
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.redrives import jobs, skipped_envelopes, targets, twins
+from registry.dead_letters.redrives import jobs, skipped_envelopes, stored_selectors, targets, twins
 from registry.dead_letters.redrives.leases import Lease, LostLease, renew
 from registry.dead_letters.redrives.route import Route, is_few, load_routes
 from registry.dead_letters.redrives.selector import Selector
@@ -46,7 +46,7 @@ def _refresh_chunk(job: RedriveJob) -> bool:
 def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     """Add one chunk. Return whether there may be more."""
     job = renew(lease, JobState.SELECTING)
-    selector = Selector.read(job.selector)
+    selector = Selector.read(stored_selectors.unseal(job))
     position = RedriveItem.objects.filter(job=job).count()
     size = CHUNK
     if selector.limit:

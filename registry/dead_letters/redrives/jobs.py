@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import actions, destinations, ledger
-from registry.dead_letters.redrives import results, targets
+from registry.dead_letters.redrives import results, stored_selectors, targets
 from registry.dead_letters.redrives.plan import Plan, make_plans
 from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
@@ -142,7 +142,7 @@ def create_draft(
             further_destinations={part.topic: part.topic_kind for part in plans if part.topic != plan.topic},
             choices=choices,
             idempotency_key=key,
-            selector=selector.to_json(),
+            selector=stored_selectors.seal(selector, source),
             plan=plan.to_json() | {"further_plans": [part.to_json() for part in plans[1:]]},
             reason=reason,
             override_reason=override_reason,
@@ -373,14 +373,14 @@ def wake_worker() -> None:
 def _require_same_request(
     job: RedriveJob, source: DeadLetterSource, selector: Selector, destination: str
 ) -> RedriveJob:
-    is_same_selection = _strip_relative_times(job.selector) == _strip_relative_times(selector.to_json())
+    is_same_selection = _strip_relative_times(stored_selectors.unseal(job)) == _strip_relative_times(selector.to_json())
     if job.source_id != source.pk or not is_same_selection or (destination and destination != job.topic):
         raise Conflict("This idempotency key was used for another redrive.", "Use a new key for other messages.")
     return job
 
 
 def _strip_relative_times(selector_data: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the times computed from a relative age, so that the same request a minute later is recognized."""
+    """Remove the times that follow from the clock, so that the same request a minute later is recognized."""
     time_keys = ("since", "until") if "age" in selector_data else ()
     return {name: value for name, value in selector_data.items() if name not in (*time_keys, "shown_at")}
 

@@ -7,9 +7,11 @@ from collections import Counter
 import pytest
 from django.urls import reverse
 
+from console.dead_letters import redrive_progress
 from registry.dead_letters.content import content_search, search_terms, shared_values
 from registry.dead_letters.content.search_terms import Term
-from registry.models import RedriveJob
+from registry.models import Event, RedriveJob
+from registry.support import sealing
 from tests import letters
 from tests.console.browsing import text
 from tests.console.dead_letters.queues import queue as queue
@@ -164,3 +166,17 @@ def test_a_searchable_name_that_finds_nothing_gets_its_unmasked_path(queue):
     settings = queue.browser.get(reverse("source-settings", args=[queue.key]))
     assert "Write “data.tenant”." in text(queue.press(settings, "settings", searchable="tenant"))
     assert queue.source.letters.get().facts == {}
+
+
+def test_the_search_of_a_redrive_is_encrypted_and_follows_a_new_mask(queue):
+    queue.allow()
+    queue.fail({"id": b"\xff", "data": '{"tenant": "nordic"}'})
+    assert read_count(queue.open(search="tenant=nordic")) == 1
+    assert len(queue.send(queue.open_dialog(search="tenant=nordic"))) == 1
+    job = RedriveJob.objects.get()
+    assert "nordic" not in f"{job.selector} {list(Event.objects.values())}"
+    assert "1 message, tenant=nordic" in text(queue.open())
+    job.source.sealed_key = sealing.generate_key()
+    assert redrive_progress.build_title(job, may_read=True) == "1 message"
+    queue.press(queue.browser.get(reverse("source-settings", args=[queue.key])), "settings", masked="tenant")
+    assert "nordic" not in text(queue.open(state="all"))

@@ -1,0 +1,29 @@
+"""A redrive keeps its selector. The search in it quotes messages, so it is encrypted as they are."""
+
+from typing import Any
+
+from registry.dead_letters.redrives.selector import Selector
+from registry.design.record.findings import Problem
+from registry.models import DeadLetterSource, RedriveJob
+from registry.support.errors import Invalid
+from registry.support.sealing import DecryptionError, SourceCipher
+
+SEALED = "sealed_search"
+
+
+def seal(selector: Selector, source: DeadLetterSource) -> dict[str, Any]:
+    filters = selector.to_json()
+    if search := filters.pop("search", ""):
+        filters[SEALED] = SourceCipher(source.sealed_key).close(search.encode(), "search").hex()
+    return filters
+
+
+def unseal(job: RedriveJob) -> dict[str, Any]:
+    """Return the selector's JSON. Raises Invalid."""
+    filters = dict(job.selector)
+    if sealed := filters.pop(SEALED, ""):
+        try:
+            filters["search"] = SourceCipher(job.source.sealed_key).open(bytes.fromhex(sealed), "search").decode()
+        except DecryptionError as error:
+            raise Invalid([Problem("search", "can't be decrypted", str(error))]) from None
+    return filters
