@@ -25,7 +25,7 @@ def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserCont
     page.goto(f"{live_server.url}/api/docs/swagger/")
     expect(page.get_by_role("button", name="Authorize")).to_be_visible(timeout=30_000)
     page.get_by_placeholder("Filter by tag").fill("settings")
-    page.locator("#operations-Live_settings-read_settings").click()
+    page.get_by_text("Get the settings of an integration", exact=True).click()
     expect(page.get_by_text("exactly as released").first).to_be_visible()
     picture(page, "api-swagger")
 

@@ -12,10 +12,10 @@ from api.openapi import build_description
 from registry.support import released_api
 from tests.tools import lint_with_redocly
 
-pytestmark = pytest.mark.slow
 PRIVATE_KEYWORD = re.compile(r"#/components/schemas/.+/(unit|widget|language|protocol|example_of)")
 
 
+@pytest.mark.slow
 def test_the_guide_begins_with_the_basics_and_has_every_operation(client):
     page = client.get("/api/docs/").text
     headings = re.findall("<h2[^>]*>(.*?)</h2>", page)
@@ -34,6 +34,7 @@ def test_every_parameter_is_described_as_what_it_is():
                 assert noun in parameter["description"]
 
 
+@pytest.mark.slow
 def test_groups_replace_the_tags_only_for_display(client):
     shown = index_operations(client.get("/api/docs/grouped.json").json())
     assert {operation["tags"][0] for _, _, operation in shown.values()} == {group.title for group in load_groups()}
