@@ -18,7 +18,7 @@ SECTIONS = ("contracts", "events", "topics")
 
 def find_dropped(record: DesignRecord, earlier_files: list[dict[str, Any]], file: dict[str, Any]) -> dict[str, str]:
     """Return their names by pointer."""
-    dropped = {}
+    dropped: dict[str, str] = {}
     for earlier_file in earlier_files:
         with suppress(InvalidRecord):
             trees = [build_tree(version) for version in (record, documents.parse(earlier_file), documents.parse(file))]

@@ -41,8 +41,9 @@ def load_differences(integration: Integration, record: DesignRecord, content_has
         designed = compile_settings(record, slug)
         paths = _select_differing(dict(_iter_paths(record, slug)), release.settings, designed)
         if release.revision_id != integration.in_force_id and release.content_hash != content_hash:
-            behind.setdefault(f"{release.major}.{release.minor}", []).append(release.environment)
-            marked = {}
+            version = "{major}.{minor}".format_map(vars(release))
+            behind.setdefault(version, []).append(release.environment)
+            marked: dict[str, Path] = {}
             if release.override_id:
                 marked |= _select_differing(paths, release.settings, compile_settings(release.revision.record, slug))
             if not is_in_force_served and integration.in_force:

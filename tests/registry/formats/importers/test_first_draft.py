@@ -34,22 +34,6 @@ def test_purpose_is_the_first_prose_of_the_description(description: str) -> None
 
 
 @pytest.mark.parametrize(
-    ("url", "slugs", "expected"),
-    [
-        ("https://depots-test.example.com", ["local", "staging"], "staging"),
-        ("https://sandbox.example.com", ["dev", "integration"], "integration"),
-        ("https://test.example.com", ["staging", "qa"], "qa"),
-        ("http://localhost:8080", ["staging", "dev"], "dev"),
-    ],
-)
-def test_server_gets_the_closest_free_environment(url: str, slugs: list[str], expected: str) -> None:
-    imported = read_openapi(servers=[{"url": url}])
-    [contract] = imported.document["contracts"]
-    place_base_urls(imported, contract, (), {"production": True} | dict.fromkeys(slugs, False))
-    assert contract["base_urls"] == [{"environment": expected, "url": url}]
-
-
-@pytest.mark.parametrize(
     "paths",
     [
         {"/files/{id}": {"get": ANSWER}, "/files/{name}": {"get": ANSWER}},
@@ -75,14 +59,15 @@ def test_example_of_a_plain_event_stays_as_it_is(servers: dict[str, Any]) -> Non
 
 
 @pytest.mark.parametrize("step", [1, -1])
-@pytest.mark.parametrize(("label", "others"), [("Mock Server", {"local": "https://a.example.com"}), ("Try it", {})])
-def test_only_the_server_called_production_is_production(label: str, others: dict[str, str], step: int) -> None:
+@pytest.mark.parametrize(("label", "others"), [("Mock Server", {}), ("Try it", {None: "https://a.example.com"})])
+def test_only_the_server_called_production_is_production(label: str, others: dict[Any, str], step: int) -> None:
     servers = [
         {"url": "https://a.example.com", "description": label},
         {"url": "https://b.example.com", "description": "Production"},
     ]
     imported = read_openapi(servers=servers[::step])
     [contract] = imported.document["contracts"]
-    place_base_urls(imported, contract, (), {"belgium": True, "production": True, "staging": False, "local": False})
+    environments = ("belgium", "production", "staging", "local")
+    place_base_urls(imported.document, None, stated_urls=imported.stated_urls, choices={}, environments=environments)
     urls = {row["environment"]: row["url"] for row in contract["base_urls"]}
     assert urls == {"production": "https://b.example.com"} | others
