@@ -65,7 +65,7 @@ def redraw(sheet: VersionSheet, state: PageState) -> dict[str, Any]:
     for contract in {sheet.root.find_nearest_by_id(place).contract for place in places if ".headers." in place}:
         parts.append(render_to_string("console/document/operations_head.html", {"contract": contract}))
     if state.wants_diagram:
-        parts.append(diagrams.render_topology(sheet))
+        parts.append(diagrams.render_diagram(sheet, "topology"))
     return {
         "version": presence.describe_state(sheet.integration),
         "blocks": {place: rendering.render_block(sheet, block) for place, block in blocks.items()},
