@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
 
 from django.db.models import Exists, OuterRef, Q
 
@@ -27,7 +28,7 @@ def load_twins(letters: Iterable[DeadLetter]) -> dict[int, Twin]:
     attempts = RedriveAttempt.objects.filter(letter=OuterRef("pk")).exclude(state=AttemptState.REFUSED)
     deliveries = attempts.filter(state__in=(AttemptState.CONFIRMED, AttemptState.RETURNED))
     rows = DeadLetter.objects.filter(pk__in=[letter.twin_id for letter in letters if letter.twin_id])
-    twins = list(rows.annotate(was_sent=Exists(deliveries), was_tried=Exists(attempts)))
+    twins: list[Any] = list(rows.annotate(was_sent=Exists(deliveries), was_tried=Exists(attempts)))
     failures = lineages.select_failures(twins).filter(twin_id=None)
     latest = {lineages.get_first_id(failure): failure for failure in failures}
     return {

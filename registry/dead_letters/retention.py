@@ -40,5 +40,5 @@ def _build_closed_condition(cutoff: datetime) -> Q:
     """
     is_reopenable = Q(state__in=(*SET_ASIDE, State.PRESUMED_RESOLVED)) & ~IS_PARKED_BY_REGISTRY
     # The first body of a message that still waits can be sent again.
-    is_needed = Exists(DeadLetter.objects.filter(root=OuterRef("pk")).exclude(state__in=(*ENDED, State.ARCHIVED)))
+    is_needed = Exists(DeadLetter.objects.filter(root=OuterRef("pk")).exclude(Q(state__in=FINAL) | is_reopenable))
     return (Q(state__in=FINAL) & ~is_needed) | (is_reopenable & Q(moved_at__lt=cutoff))

@@ -58,7 +58,7 @@ def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on
     browser = browse(ops_on_call)
     dialog = open_dialog(browser, **{"to:none": stream.name})
     assert "teams to name it under Header mapping" in text(dialog)
-    assert "such as “error”, stay unless mapped" in text(dialog)
+    assert "error No price" in text(dialog).partition("What the consumer receives")[2]
     submit(browser, dialog, "retry", act="send")
     redriving.drive(RedriveJob.objects.get())
     assert [message["error"] for message in stream.messages()] == ["No price"]

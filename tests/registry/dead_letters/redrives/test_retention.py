@@ -78,13 +78,13 @@ def test_letter_that_keeps_failing_is_counted_and_kept_until_a_person_decides(
         assert (letter.state, letter.group_id) == (state, first.group_id)
         assert count_waiting(source, ops_on_call) == [1, 1, 1, 1]
         collecting.prune(at=get_future_time(days=400))
-        assert [payload.letter_id for payload in Payload.objects.all()] == [letter.pk]
+        assert {payload.letter_id for payload in Payload.objects.all()} == {letter.root_id, letter.pk}
         for job in RedriveJob.objects.under_way():
             jobs.cancel(job, reason="Still broken", by=ops_on_call)
     actions.reopen(source, [letter.pk], reason="Mine", by=ops_on_call)
     actions.park(source, [letter.pk], reason="Not worth it", by=ops_on_call)
     assert count_waiting(source, ops_on_call) == [0, 0, 0, 0]
-    assert collecting.prune(at=get_future_time(days=31)) == 1
+    assert collecting.prune(at=get_future_time(days=31)) == 2
 
 
 def test_retention_of_an_old_letter_starts_when_it_is_set_aside(source: DeadLetterSource, ops_on_call: Person) -> None:
