@@ -17,6 +17,8 @@ PAGE_PATTERNS = (
     "sdk/examples/*/README.md",
 )
 """Files outside `docs` also have to be named in pyproject.toml and .dockerignore."""
+DEVELOPER_GUIDES = "docs/development/"
+"""They lead to source files, so they are read in the repository."""
 ATTACHMENT_PATTERNS = ("docs/images/*.png", "docs/images/*.svg", "docs/examples/**/*.y*ml", "LICENSE")
 PICTURE_TYPES = {".png": "image/png", ".svg": "image/svg+xml"}
 
@@ -59,7 +61,7 @@ def _find_paths(patterns: tuple[str, ...]) -> list[str]:
     for pattern in patterns:
         paths += [file.relative_to(settings.PROJECT).as_posix() for file in settings.PROJECT.glob(pattern)]
     # Tools leave a README in their hidden folders, such as .pytest_cache.
-    return sorted(path for path in paths if "/." not in path)
+    return sorted(path for path in paths if "/." not in path and not path.startswith(DEVELOPER_GUIDES))
 
 
 def _build_page_address(path: str) -> str:

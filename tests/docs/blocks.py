@@ -39,6 +39,8 @@ class Block:
 
 def read_pages():
     for path in (PROJECT / "README.md", *sorted((PROJECT / "docs").rglob("*.md"))):
+        if path.parent.name == "development":
+            continue
         page = path.relative_to(PROJECT).as_posix().removeprefix("docs/")
         yield page, MarkdownIt("js-default").parse(path.read_text("utf-8"))
 

@@ -19,6 +19,7 @@ PAGES = sorted(
         *(PROJECT / "bench").glob("*.md"),
     ]
 )
+GUIDES = [f"docs/development/{page.name}" for page in PAGES if page.parent.name == "development"]
 LINK = re.compile(r"\]\((?!https?://|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)")
 
 
@@ -35,7 +36,7 @@ def test_relative_links_resolve(page: Path) -> None:
         assert not anchor or anchor in list_anchors(target), f"{path}#{anchor}"
 
 
-@pytest.mark.parametrize("name", ["ARCHITECTURE.md", "CONTRIBUTING.md"])
+@pytest.mark.parametrize("name", ["ARCHITECTURE.md", "CONTRIBUTING.md", *GUIDES])
 def test_paths_in_the_guides_for_developers_exist(name: str) -> None:
     paths = re.findall(
         r"`((?:api|console|docs|registry|sdk|server|templates|tests)/[\w./-]*)`", (PROJECT / name).read_text()
