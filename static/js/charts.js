@@ -17,7 +17,12 @@
     if (event.altKey || event.metaKey || !event.target.matches?.(".chart")) return;
     const bars = [...event.target.querySelectorAll("rect")];
     const index = bars.findIndex((bar) => bar.matches(".is-at"));
-    const next = { ArrowLeft: (index < 0 ? bars.length : index) - 1, ArrowRight: index + 1, Home: 0, End: bars.length - 1 }[event.key];
+    const next = {
+      ArrowLeft: (index < 0 ? bars.length : index) - 1,
+      ArrowRight: index + 1,
+      Home: 0,
+      End: bars.length - 1,
+    }[event.key];
     if (!bars[next]) return;
     event.preventDefault();
     showValue(bars[next]);

@@ -1,7 +1,8 @@
 // Shows CodeMirror in place of text areas for code. The text area stays in the form and keeps the text, so that saving,
 // restoring and links to a line needn't know about it. Tab leaves the editor, as it leaves any field.
 
-const GRAPHQL_KEYWORDS = /(?:type|query|mutation|subscription|input|enum|interface|union|scalar|schema|fragment|on|extend|implements|directive)\b/;
+const GRAPHQL_KEYWORDS =
+  /(?:type|query|mutation|subscription|input|enum|interface|union|scalar|schema|fragment|on|extend|implements|directive)\b/;
 CodeMirror.defineSimpleMode("graphql", {
   start: [
     { regex: /#.*/, token: "comment" },
@@ -83,26 +84,39 @@ function markLines(textarea, severities) {
   marksByTextarea.set(textarea, severities);
   const editor = editors.get(textarea);
   editor?.operation(() => {
-    editor.eachLine((line) => { if (line.wrapClass) editor.removeLineClass(line, "wrap"); });
-    for (const [number, severity] of Object.entries(severities)) editor.addLineClass(number - 1, "wrap", `has-${severity}`);
+    editor.eachLine((line) => {
+      if (line.wrapClass) editor.removeLineClass(line, "wrap");
+    });
+    for (const [number, severity] of Object.entries(severities))
+      editor.addLineClass(number - 1, "wrap", `has-${severity}`);
   });
 }
 
 function readNotes(textarea) {
   const links = textarea.closest(".doc-block")?.querySelectorAll(`[data-about="${textarea.name}"] [data-at]`) ?? [];
-  return Object.fromEntries([...links].map((link) => [parseInt(link.dataset.at, 10), link.closest(".is-error, .is-problem") ? "error" : "warning"]));
+  return Object.fromEntries(
+    [...links].map((link) => [
+      parseInt(link.dataset.at, 10),
+      link.closest(".is-error, .is-problem") ? "error" : "warning",
+    ]),
+  );
 }
 
 // A text area in a closed fold has no size yet, which CodeMirror needs.
-const visibility = new IntersectionObserver((entries) => {
-  for (const { target } of entries.filter((entry) => entry.isIntersecting)) {
-    visibility.unobserve(target);
-    attach(target);
-  }
-}, { rootMargin: "200px" });
+const visibility = new IntersectionObserver(
+  (entries) => {
+    for (const { target } of entries.filter((entry) => entry.isIntersecting)) {
+      visibility.unobserve(target);
+      attach(target);
+    }
+  },
+  { rootMargin: "200px" },
+);
 
 function handleNewElement(element) {
-  element.querySelectorAll("textarea[data-language]").forEach((textarea) => visibility.observe(textarea));
+  for (const textarea of element.querySelectorAll("textarea[data-language]")) {
+    visibility.observe(textarea);
+  }
 }
 
 new MutationObserver((mutations) => {
@@ -111,7 +125,9 @@ new MutationObserver((mutations) => {
 }).observe(document.body, { childList: true, subtree: true });
 handleNewElement(document.body);
 document.addEventListener("document:drawn", () => {
-  document.querySelectorAll(".code-field > textarea").forEach((textarea) => markLines(textarea, readNotes(textarea)));
+  for (const textarea of document.querySelectorAll(".code-field > textarea")) {
+    markLines(textarea, readNotes(textarea));
+  }
 });
 
 export const codeEditors = { attach, markLines };

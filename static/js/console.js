@@ -6,7 +6,15 @@ const queryAll = (selector, root = document) => [...root.querySelectorAll(select
 
 // --- keys ---
 const shortcutPaths = {
-  h: "/", i: "/integrations/", m: "/landscape/", s: "/systems/", p: "/problems/", l: "/problems/", d: "/dead-letters/", t: "/trail/", a: "/account/",
+  h: "/",
+  i: "/integrations/",
+  m: "/landscape/",
+  s: "/systems/",
+  p: "/problems/",
+  l: "/problems/",
+  d: "/dead-letters/",
+  t: "/trail/",
+  a: "/account/",
 };
 let prefixPressedAt = 0;
 
@@ -24,7 +32,9 @@ function moveBy(step) {
   if (!list.length) return;
   const index = list.findIndex((row) => row.classList.contains("is-at"));
   const next = list[Math.min(Math.max(index + step, 0), list.length - 1)];
-  list.forEach((row) => row.classList.toggle("is-at", row === next));
+  for (const row of list) {
+    row.classList.toggle("is-at", row === next);
+  }
   next.querySelector(".row-link").focus({ preventScroll: true });
   next.scrollIntoView({ block: "nearest" });
 }
@@ -39,7 +49,9 @@ function jumpBy(step) {
   const from = step > 0 ? (aheadIndex < 0 ? list.length : aheadIndex) : (aheadIndex < 0 ? list.length : aheadIndex) - 1;
   const nextIndex = index >= 0 ? index + step : from;
   const next = list[Math.min(Math.max(nextIndex, 0), list.length - 1)];
-  queryAll(".is-at[data-change]").forEach((change) => change.classList.remove("is-at"));
+  for (const change of queryAll(".is-at[data-change]")) {
+    change.classList.remove("is-at");
+  }
   next.classList.add("is-at");
   next.focus({ preventScroll: true });
   next.scrollIntoView({ block: "center" });
@@ -58,7 +70,9 @@ const keys = {
 document.addEventListener("keydown", (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape") {
-    queryAll("details.menu[open]").forEach((menu) => menu.removeAttribute("open"));
+    for (const menu of queryAll("details.menu[open]")) {
+      menu.removeAttribute("open");
+    }
     return;
   }
   if (isTyping(event.target) || document.querySelector("dialog[open]")) return;
@@ -98,7 +112,9 @@ async function copy(button) {
   await navigator.clipboard.writeText(source.textContent.trim());
   const label = button.textContent;
   button.textContent = "Copied";
-  setTimeout(() => { button.textContent = label; }, 1500);
+  setTimeout(() => {
+    button.textContent = label;
+  }, 1500);
 }
 
 // --- the rail marks the visible section ---
@@ -109,7 +125,7 @@ function followRail(rail) {
     const edge = window.innerHeight / 4;
     const atEnd = window.innerHeight + window.scrollY >= document.documentElement.scrollHeight - 2;
     const headingsAbove = headings.filter((heading) => heading.getBoundingClientRect().top < edge);
-    const currentHeading = atEnd ? headings.at(-1) : headingsAbove.at(-1) ?? headings[0];
+    const currentHeading = atEnd ? headings.at(-1) : (headingsAbove.at(-1) ?? headings[0]);
     links.forEach((link, id) => {
       const isCurrent = currentHeading?.id === id;
       link.classList.toggle("is-here", isCurrent);
@@ -118,11 +134,18 @@ function followRail(rail) {
     });
   };
   let isQueued = false;
-  addEventListener("scroll", () => {
-    if (isQueued) return;
-    isQueued = true;
-    requestAnimationFrame(() => { isQueued = false; markCurrentLink(); });
-  }, { passive: true });
+  addEventListener(
+    "scroll",
+    () => {
+      if (isQueued) return;
+      isQueued = true;
+      requestAnimationFrame(() => {
+        isQueued = false;
+        markCurrentLink();
+      });
+    },
+    { passive: true },
+  );
   document.addEventListener("document:drawn", markCurrentLink);
   markCurrentLink();
 }
@@ -143,14 +166,18 @@ document.addEventListener("htmx:responseError", (event) => {
 });
 
 // --- collapsed sections are opened for printing ---
-addEventListener("beforeprint", () => queryAll("details.fold:not([open])").forEach((fold) => {
-  fold.open = true;
-  fold.dataset.unfolded = "";
-}));
-addEventListener("afterprint", () => queryAll("details[data-unfolded]").forEach((fold) => {
-  fold.open = false;
-  delete fold.dataset.unfolded;
-}));
+addEventListener("beforeprint", () =>
+  queryAll("details.fold:not([open])").forEach((fold) => {
+    fold.open = true;
+    fold.dataset.unfolded = "";
+  }),
+);
+addEventListener("afterprint", () =>
+  queryAll("details[data-unfolded]").forEach((fold) => {
+    fold.open = false;
+    delete fold.dataset.unfolded;
+  }),
+);
 
 // On a narrow screen, scroll to the current tab, which may be outside the visible area.
 queryAll(".tabs").forEach((bar) => {
@@ -160,20 +187,28 @@ queryAll(".tabs").forEach((bar) => {
 
 // Only regions that can be scrolled need the keyboard focus.
 const regions = queryAll(".table-wrap[tabindex], .code[tabindex], .diagram[tabindex]:not(.document *)");
-const updateTabStops = () => regions.forEach((region) => {
-  if (region.scrollWidth <= region.clientWidth && region.scrollHeight <= region.clientHeight) region.removeAttribute("tabindex");
-  else region.setAttribute("tabindex", "0");
-});
+const updateTabStops = () =>
+  regions.forEach((region) => {
+    if (region.scrollWidth <= region.clientWidth && region.scrollHeight <= region.clientHeight)
+      region.removeAttribute("tabindex");
+    else region.setAttribute("tabindex", "0");
+  });
 updateTabStops();
 window.addEventListener("resize", updateTabStops);
 queryAll("[data-follows]").forEach(followRail);
-queryAll("button[data-opens][hidden], button[data-copies][hidden], [data-needs-script][hidden]").forEach((button) => { button.hidden = false; });
-if (matchMedia("(max-width: 64rem)").matches) queryAll("details[data-folds-when-narrow]").forEach((details) => { details.open = false; });
+queryAll("button[data-opens][hidden], button[data-copies][hidden], [data-needs-script][hidden]").forEach((button) => {
+  button.hidden = false;
+});
+if (matchMedia("(max-width: 64rem)").matches)
+  queryAll("details[data-folds-when-narrow]").forEach((details) => {
+    details.open = false;
+  });
 
 // The banner renews the parts that show the current reading, except in a hidden page and where someone works.
 document.addEventListener("htmx:beforeRequest", (event) => {
   if (event.target.id === "banner" && document.hidden) event.preventDefault();
 });
 document.addEventListener("htmx:oobBeforeSwap", (event) => {
-  if (event.detail.target.matches("#comparison:has(details[open], :focus), #concerns:has(:focus-visible)")) event.detail.shouldSwap = false;
+  if (event.detail.target.matches("#comparison:has(details[open], :focus), #concerns:has(:focus-visible)"))
+    event.detail.shouldSwap = false;
 });

@@ -2,7 +2,11 @@
 "use strict";
 
 mermaid.initialize({
-  startOnLoad: false, securityLevel: "strict", htmlLabels: false, theme: "neutral", fontFamily: "Arial, sans-serif",
+  startOnLoad: false,
+  securityLevel: "strict",
+  htmlLabels: false,
+  theme: "neutral",
+  fontFamily: "Arial, sans-serif",
   sequence: { mirrorActors: false },
 });
 

@@ -92,8 +92,15 @@
     const { unit } = figure.dataset;
     const steps = unit === "%" ? {} : { incrs: WHOLE_STEPS };
     const measures = getMeasures(figure);
-    const axis = { stroke: () => resolveColor("--ink-faint"), font: `11px ${getComputedStyle(area).fontFamily}`, ticks: { show: false } };
-    const findRange = (_, min, max) => [Math.min(min ?? 0, 0), Math.max(max ?? 0, health.levels[measures[0]] ?? 0) * 1.1 || 1];
+    const axis = {
+      stroke: () => resolveColor("--ink-faint"),
+      font: `11px ${getComputedStyle(area).fontFamily}`,
+      ticks: { show: false },
+    };
+    const findRange = (_, min, max) => [
+      Math.min(min ?? 0, 0),
+      Math.max(max ?? 0, health.levels[measures[0]] ?? 0) * 1.1 || 1,
+    ];
     const options = {
       width: area.clientWidth,
       height: area.clientHeight,
@@ -104,14 +111,25 @@
       scales: { y: { range: findRange } },
       axes: [
         { ...axis, size: 20, gap: 4, space: 60, grid: { show: false }, values: (_, times) => times.map(formatTime) },
-        { ...axis, size: 48, gap: 4, space: 24, ...steps, grid: { stroke: () => resolveColor("--line"), width: 1 }, values: (_, ticks) => ticks.map((tick) => formatTick(tick, unit)) },
+        {
+          ...axis,
+          size: 48,
+          gap: 4,
+          space: 24,
+          ...steps,
+          grid: { stroke: () => resolveColor("--line"), width: 1 },
+          values: (_, ticks) => ticks.map((tick) => formatTick(tick, unit)),
+        },
       ],
-      series: [{}, ...measures.map((_, index) => ({
-        stroke: () => resolveColor(index ? "--ink-faint" : "--accent"),
-        fill: index ? undefined : () => resolveColor("--accent-wash"),
-        width: 1.5,
-        points: { show: true, size: 4, filter: listLonePoints },
-      }))],
+      series: [
+        {},
+        ...measures.map((_, index) => ({
+          stroke: () => resolveColor(index ? "--ink-faint" : "--accent"),
+          fill: index ? undefined : () => resolveColor("--accent-wash"),
+          width: 1.5,
+          points: { show: true, size: 4, filter: listLonePoints },
+        })),
+      ],
       hooks: {
         draw: [(plot) => drawLevelAndMarks(plot, measures[0])],
         setCursor: [(plot) => showValue(figure, plot.cursor.idx)],
@@ -149,13 +167,21 @@
       status.textContent = "The charts can't be loaded, and may be out of date.";
       return;
     }
-    status.textContent = response.headers.has("Registry-Incomplete") ? "Only the newest marks are drawn. The table leads to the others." : "";
-    section.querySelector("[data-sources]").textContent = health.sources.length ? `Calls from: ${health.sources.join(", ")}` : "";
+    status.textContent = response.headers.has("Registry-Incomplete")
+      ? "Only the newest marks are drawn. The table leads to the others."
+      : "";
+    section.querySelector("[data-sources]").textContent = health.sources.length
+      ? `Calls from: ${health.sources.join(", ")}`
+      : "";
     section.querySelectorAll("figure").forEach(drawFigure);
   }
 
   document.addEventListener("htmx:oobAfterSwap", () => {
-    if (health) section.querySelectorAll("figure").forEach((figure) => showValue(figure, plots.get(figure)?.cursor.idx));
+    if (health) {
+      for (const figure of section.querySelectorAll("figure")) {
+        showValue(figure, plots.get(figure)?.cursor.idx);
+      }
+    }
   });
 
   refresh();

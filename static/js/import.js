@@ -36,7 +36,11 @@ const listFolds = () => [...document.querySelectorAll("#preview details")];
 const getFoldTitle = (fold) => fold.querySelector("summary .what, summary")?.textContent.replace(/\d+/g, "").trim();
 let openTitles = new Set();
 document.addEventListener("htmx:beforeSwap", () => {
-  openTitles = new Set(listFolds().filter((fold) => fold.open).map(getFoldTitle));
+  openTitles = new Set(
+    listFolds()
+      .filter((fold) => fold.open)
+      .map(getFoldTitle),
+  );
 });
 document.addEventListener("htmx:afterSwap", () => {
   for (const fold of listFolds()) if (openTitles.has(getFoldTitle(fold))) fold.open = true;
@@ -49,13 +53,24 @@ const slug = document.querySelector("input[data-slug-of]");
 if (slug) {
   const name = document.getElementById(slug.dataset.slugOf);
   let isCustom = slug.value !== "";
-  slug.addEventListener("input", () => { isCustom = slug.value !== ""; });
+  slug.addEventListener("input", () => {
+    isCustom = slug.value !== "";
+  });
   name.addEventListener("input", () => {
     if (!isCustom) {
-      const normalizedName = name.value.replace(/→/g, " to ").normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]/g, "")
+      const normalizedName = name.value
+        .replace(/→/g, " to ")
+        .normalize("NFKD")
+        .toLowerCase()
+        .replace(/[\u0300-\u036f]/g, "")
         .replace(/[ßøłđðþæœıħŋŧ]/g, (letter) => LETTERS[letter]);
-      slug.value = /[^\x00-\x7f]/.test(normalizedName.replace(/\P{L}/gu, "")) ? ""
-        : normalizedName.replace(/[^a-z0-9]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 100).replace(/-+$/, "");
+      slug.value = /\P{ASCII}/u.test(normalizedName.replace(/\P{L}/gu, ""))
+        ? ""
+        : normalizedName
+            .replace(/[^a-z0-9]+/g, "-")
+            .replace(/^-+|-+$/g, "")
+            .slice(0, 100)
+            .replace(/-+$/, "");
     }
   });
 }

@@ -39,19 +39,27 @@ function setUpMap(frame) {
     const height = Math.min(Math.max(heightOnFirstScreen, window.innerHeight / 2), maxHeight);
     return Math.min((frame.clientWidth - 28) / naturalSize.width, (height - 28) / naturalSize.height, 1.5);
   }
-  const zoomActions = { in: () => zoomTo(scale * 1.25), out: () => zoomTo(scale / 1.25), fit: () => zoomTo(computeFitScale()) };
+  const zoomActions = {
+    in: () => zoomTo(scale * 1.25),
+    out: () => zoomTo(scale / 1.25),
+    fit: () => zoomTo(computeFitScale()),
+  };
 
   tools.hidden = false;
   tools.addEventListener("click", (event) => {
     const button = event.target.closest("[data-zoom]");
     if (button) zoomActions[button.dataset.zoom]();
   });
-  frame.addEventListener("wheel", (event) => {
-    if (!event.ctrlKey && !event.metaKey) return;
-    event.preventDefault();
-    const box = frame.getBoundingClientRect();
-    zoomTo(scale * (event.deltaY < 0 ? 1.1 : 1 / 1.1), event.clientX - box.left, event.clientY - box.top);
-  }, { passive: false });
+  frame.addEventListener(
+    "wheel",
+    (event) => {
+      if (!event.ctrlKey && !event.metaKey) return;
+      event.preventDefault();
+      const box = frame.getBoundingClientRect();
+      zoomTo(scale * (event.deltaY < 0 ? 1.1 : 1 / 1.1), event.clientX - box.left, event.clientY - box.top);
+    },
+    { passive: false },
+  );
   frame.addEventListener("keydown", (event) => {
     const action = { "+": "in", "=": "in", "-": "out", 0: "fit" }[event.key];
     if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -76,18 +84,33 @@ function setUpMap(frame) {
   });
   window.addEventListener("pointerup", () => {
     // Ignore the click at the end of a drag, which would follow a link below the mouse.
-    if (drag?.moved) window.addEventListener("click", (event) => { event.preventDefault(); event.stopPropagation(); }, { capture: true, once: true });
-    setTimeout(() => { drag = null; frame.classList.remove("is-held"); });
+    if (drag?.moved)
+      window.addEventListener(
+        "click",
+        (event) => {
+          event.preventDefault();
+          event.stopPropagation();
+        },
+        { capture: true, once: true },
+      );
+    setTimeout(() => {
+      drag = null;
+      frame.classList.remove("is-held");
+    });
   });
   map.addEventListener("dragstart", (event) => event.preventDefault());
 
   // --- the lines of a box ---
   function highlight(place) {
-    const isConnected = (line) => place && (line.dataset.from === place.dataset.place || line.dataset.to === place.dataset.place);
-    map.querySelectorAll(".map-line").forEach((line) => line.classList.toggle("is-lit", Boolean(isConnected(line))));
+    const isConnected = (line) =>
+      place && (line.dataset.from === place.dataset.place || line.dataset.to === place.dataset.place);
+    for (const line of map.querySelectorAll(".map-line")) {
+      line.classList.toggle("is-lit", Boolean(isConnected(line)));
+    }
     map.classList.toggle("has-lit", Boolean(place));
   }
-  for (const kind of ["pointerover", "focusin"]) map.addEventListener(kind, (event) => highlight(event.target.closest(".map-place")));
+  for (const kind of ["pointerover", "focusin"])
+    map.addEventListener(kind, (event) => highlight(event.target.closest(".map-place")));
   for (const kind of ["pointerleave", "focusout"]) map.addEventListener(kind, () => highlight(null));
 
   // --- the panel ---
@@ -139,7 +162,8 @@ function setUpMap(frame) {
     const newLinesByKey = new Map([...newLines].map((line) => [line.dataset.line, line]));
     for (const line of map.querySelectorAll("[data-line]:is(.is-good, .is-warn, .is-bad, .is-unknown)")) {
       const newLine = newLinesByKey.get(line.dataset.line);
-      for (const level of ["is-good", "is-warn", "is-bad"]) line.classList.toggle(level, Boolean(newLine?.classList.contains(level)));
+      for (const level of ["is-good", "is-warn", "is-bad"])
+        line.classList.toggle(level, Boolean(newLine?.classList.contains(level)));
       line.classList.toggle("is-unknown", !line.matches(".is-good, .is-warn, .is-bad"));
       for (const part of ["title", ".map-status"]) {
         line.querySelector(part)?.replaceChildren(newLine?.querySelector(part)?.textContent ?? "unknown");
@@ -150,9 +174,13 @@ function setUpMap(frame) {
   if (map.querySelector(".map-status")) setInterval(refreshLines, 30_000);
 
   zoomTo(Math.max(computeFitScale(), LEGIBLE_SCALE), 0, 0);
-  const first = map.querySelector(".map-line.is-bad") ?? map.querySelector(".is-focus") ?? map.querySelector(".map-place");
+  const first =
+    map.querySelector(".map-line.is-bad") ?? map.querySelector(".is-focus") ?? map.querySelector(".map-place");
   const firstBox = first.getBBox();
-  frame.scrollTo((firstBox.x + firstBox.width / 2) * scale - frame.clientWidth / 2, firstBox.y * scale - frame.clientHeight / 2);
+  frame.scrollTo(
+    (firstBox.x + firstBox.width / 2) * scale - frame.clientWidth / 2,
+    firstBox.y * scale - frame.clientHeight / 2,
+  );
 }
 
 // A line for several integrations links to a row in the list, which may be collapsed.

@@ -22,7 +22,9 @@ function choose(form, box, { selectsRange }) {
   const from = selectsRange && lastCheckbox?.isConnected ? checkboxes.indexOf(lastCheckbox) : -1;
   if (from >= 0) {
     const index = checkboxes.indexOf(box);
-    checkboxes.slice(Math.min(from, index), Math.max(from, index) + 1).forEach((checkbox) => { checkbox.checked = box.checked; });
+    checkboxes.slice(Math.min(from, index), Math.max(from, index) + 1).forEach((checkbox) => {
+      checkbox.checked = box.checked;
+    });
   }
   lastCheckbox = box;
   showSelection(form);
@@ -33,14 +35,17 @@ document.addEventListener("click", (event) => {
   if (!form) return;
   if (event.target.matches(BOX)) choose(form, event.target, { selectsRange: event.shiftKey });
   if (event.target.matches("[data-page]")) {
-    listCheckboxes(form).forEach((box) => { box.checked = event.target.checked; });
+    listCheckboxes(form).forEach((box) => {
+      box.checked = event.target.checked;
+    });
     showSelection(form);
   }
 });
 
 document.addEventListener("keydown", (event) => {
   if (event.key.toLowerCase() !== "x" || event.ctrlKey || event.metaKey || event.altKey) return;
-  if (document.querySelector("dialog[open]") || event.target.closest("input:not([type=checkbox]), textarea, select")) return;
+  if (document.querySelector("dialog[open]") || event.target.closest("input:not([type=checkbox]), textarea, select"))
+    return;
   const row = document.activeElement.closest("[data-rows] tr") ?? document.querySelector("[data-rows] tr.is-at");
   const box = row?.querySelector(".choose input[type=checkbox]");
   if (!box) return;

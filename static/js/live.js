@@ -1,7 +1,8 @@
 // Pauses automatic updates while the user works in the updated part, has typed text in it, or the page is hidden.
 "use strict";
 
-const hasTypedText = (board) => [...board.querySelectorAll("textarea")].some((textarea) => textarea.value !== textarea.defaultValue);
+const hasTypedText = (board) =>
+  [...board.querySelectorAll("textarea")].some((textarea) => textarea.value !== textarea.defaultValue);
 
 document.addEventListener("htmx:beforeRequest", (event) => {
   const board = event.target;

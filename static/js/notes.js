@@ -10,7 +10,11 @@
 
   function openFrame() {
     const frame = Object.assign(document.createElement("iframe"), {
-      src: frameUrl, className: "diagram-frame", title: "Draws diagrams", tabIndex: -1, ariaHidden: "true",
+      src: frameUrl,
+      className: "diagram-frame",
+      title: "Draws diagrams",
+      tabIndex: -1,
+      ariaHidden: "true",
     });
     frame.sandbox = "allow-scripts";
     addEventListener("message", ({ source, data }) => {
@@ -21,7 +25,8 @@
   }
 
   async function requestDrawing(text) {
-    const frame = await (loadedFrame ??= openFrame());
+    loadedFrame ??= openFrame();
+    const frame = await loadedFrame;
     return new Promise((resolve) => frame.contentWindow.postMessage({ number: waiting.push(resolve) - 1, text }, "*"));
   }
 
@@ -42,7 +47,11 @@
       return;
     }
     const src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
-    const picture = build("div", { className: "drawing", tabIndex: 0 }, build("img", { src, alt: "Diagram. Its text follows." }));
+    const picture = build(
+      "div",
+      { className: "drawing", tabIndex: 0 },
+      build("img", { src, alt: "Diagram. Its text follows." }),
+    );
     const fold = build("details", { className: "fold small" }, build("summary", {}, "Diagram as text"));
     block.replaceWith(picture, fold);
     fold.append(block);

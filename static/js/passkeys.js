@@ -11,9 +11,10 @@
     problem.hidden = false;
   }
 
-  const requestCredential = () => publicKey.user
-    ? navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(publicKey) })
-    : navigator.credentials.get({ publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(publicKey) });
+  const requestCredential = () =>
+    publicKey.user
+      ? navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(publicKey) })
+      : navigator.credentials.get({ publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(publicKey) });
 
   const reasons = {
     SecurityError: "Passkeys don't work with an IP address. Open the registry by its host name.",

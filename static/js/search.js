@@ -14,7 +14,9 @@ if (searchDialog) {
   const selectOption = (index) => {
     const list = listOptions();
     const selectedOption = list.length ? list[(index + list.length) % list.length] : null;
-    list.forEach((option) => option.setAttribute("aria-selected", String(option === selectedOption)));
+    for (const option of list) {
+      option.setAttribute("aria-selected", String(option === selectedOption));
+    }
     if (selectedOption) {
       input.setAttribute("aria-activedescendant", selectedOption.id);
       selectedOption.scrollIntoView({ block: "nearest" });
@@ -26,11 +28,20 @@ if (searchDialog) {
   // Returns the matching buttons and tabs of the current page. Selecting one clicks it.
   const findPageActions = (query) => {
     const prefixes = query.toLowerCase().split(/\s+/).filter(Boolean);
-    const matchesQuery = (label) => prefixes.every((prefix) => label.toLowerCase().split(/\s+/).some((word) => word.startsWith(prefix)));
+    const matchesQuery = (label) =>
+      prefixes.every((prefix) =>
+        label
+          .toLowerCase()
+          .split(/\s+/)
+          .some((word) => word.startsWith(prefix)),
+      );
     const labels = new Map();
-    for (const element of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main [data-offered]")) {
+    for (const element of document.querySelectorAll(
+      "main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main [data-offered]",
+    )) {
       const label = element.textContent.replace(/\s+/g, " ").trim();
-      if (label && !element.closest("[hidden]") && !labels.has(label) && matchesQuery(label)) labels.set(label, element);
+      if (label && !element.closest("[hidden]") && !labels.has(label) && matchesQuery(label))
+        labels.set(label, element);
     }
     return [...labels].slice(0, MAX_PAGE_ACTIONS);
   };
@@ -49,11 +60,18 @@ if (searchDialog) {
     group.setAttribute("aria-label", "On this page");
     group.append(Object.assign(document.createElement("p"), { className: "kind", textContent: "On this page" }));
     actions.forEach(([label, original], index) => {
-      const option = Object.assign(document.createElement("a"), { id: `jump-here-${index}`, textContent: label, tabIndex: -1 });
+      const option = Object.assign(document.createElement("a"), {
+        id: `jump-here-${index}`,
+        textContent: label,
+        tabIndex: -1,
+      });
       option.className = "title";
       option.setAttribute("role", "option");
       option.setAttribute("aria-selected", "false");
-      option.addEventListener("click", () => { searchDialog.close(); original.click(); });
+      option.addEventListener("click", () => {
+        searchDialog.close();
+        original.click();
+      });
       group.append(option);
     });
     list.prepend(group);
@@ -68,7 +86,8 @@ if (searchDialog) {
   };
 
   document.addEventListener("keydown", (event) => {
-    const isShortcut = (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && event.key.toLowerCase() === "k";
+    const isShortcut =
+      (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && event.key.toLowerCase() === "k";
     if (!isShortcut) return;
     event.preventDefault();
     open();
@@ -82,7 +101,9 @@ if (searchDialog) {
       // The list may still show the results of an earlier input. The actions of this page are known without the server;
       // if none of them matches, the search page opens.
       const isCurrent = results.dataset.for === input.value;
-      const selectedOption = isCurrent ? listOptions()[findSelectedIndex()] : input.value.trim() && findPageActions(input.value)[0]?.[1];
+      const selectedOption = isCurrent
+        ? listOptions()[findSelectedIndex()]
+        : input.value.trim() && findPageActions(input.value)[0]?.[1];
       if (!selectedOption) return;
       event.preventDefault();
       searchDialog.close();
@@ -93,7 +114,10 @@ if (searchDialog) {
   results.addEventListener("htmx:beforeSwap", (event) => {
     results.dataset.for = event.detail.requestConfig.parameters.q ?? "";
   });
-  results.addEventListener("htmx:afterSwap", () => { showPageActions(); selectOption(0); });
+  results.addEventListener("htmx:afterSwap", () => {
+    showPageActions();
+    selectOption(0);
+  });
   searchDialog.addEventListener("click", (event) => {
     if (event.target === searchDialog || event.target.closest("[role='option']")) searchDialog.close();
   });

@@ -15,7 +15,10 @@ const isChoice = (field) => field.type === "checkbox" || field.type === "radio";
 const isText = (field) => !isChoice(field) && !field.options;
 const isVisible = (field) => field.matches("input, select, textarea") && field.name && field.type !== "hidden";
 const isSecret = (field) => field.type === "password" || ["one-time-code", "new-password"].includes(field.autocomplete);
-const listFields = (form) => [...form.elements].filter((field) => isVisible(field) && !isSecret(field) && !["file", "submit"].includes(field.type));
+const listFields = (form) =>
+  [...form.elements].filter(
+    (field) => isVisible(field) && !isSecret(field) && !["file", "submit"].includes(field.type),
+  );
 const isKept = (form) => Boolean(user && form?.matches("[method=post i]:not([data-kept-as])"));
 const getFieldKey = (field) => (isChoice(field) ? `${field.name}=${field.value}` : field.name);
 
@@ -102,7 +105,8 @@ function showNote(form) {
   const note = document.createElement("p");
   note.className = "small soft";
   note.dataset.restored = "";
-  note.innerHTML = 'You typed this earlier, and it is not sent yet. <button type="reset" class="button is-small is-quiet">Discard</button>';
+  note.innerHTML =
+    'You typed this earlier, and it is not sent yet. <button type="reset" class="button is-small is-quiet">Discard</button>';
   form.append(note);
 }
 
@@ -127,10 +131,14 @@ document.addEventListener("input", ({ target }) => {
   if (!isRestoring && isKept(target.form)) keep(target.form, { isSent: false });
 });
 document.addEventListener("submit", ({ target: form, defaultPrevented }) => {
-  if (form.matches("[data-sign-out]")) listStorageKeys().forEach((key) => unsentText.inTab.write(key, null));
-  else if (isKept(form) && !defaultPrevented) keep(form, { isSent: true });
+  if (form.matches("[data-sign-out]")) {
+    for (const key of listStorageKeys()) {
+      unsentText.inTab.write(key, null);
+    }
+  } else if (isKept(form) && !defaultPrevented) keep(form, { isSent: true });
   // The answer to a question about another form sends that form's text too.
-  if (form.dataset.completes) update((entries) => Object.assign(entries[form.dataset.completes] ?? {}, { isSent: true }));
+  if (form.dataset.completes)
+    update((entries) => Object.assign(entries[form.dataset.completes] ?? {}, { isSent: true }));
 });
 document.addEventListener("reset", ({ target: form }) => isKept(form) && forget(form));
 document.addEventListener("click", ({ target }) => {

@@ -26,7 +26,8 @@ async ({ rules, judged }) => {
   const looks = new Map();
   const contrasts = new Map();
   for (const element of document.body.querySelectorAll("*")) {
-    const hasText = element.value || [...element.childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.data.trim());
+    const hasText =
+      element.value || [...element.childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.data.trim());
     if (!hasText || !element.checkVisibility({ visibilityProperty: true })) continue;
     const { color, fontSize, fontWeight } = getComputedStyle(element);
     const { all, visible } = readBackground(element);
@@ -48,7 +49,10 @@ async ({ rules, judged }) => {
     reporter: (results, _, done) => done(summarize(results)),
   });
   for (const element of looks.values()) element.removeAttribute("data-check-contrast");
-  return [violations, violations.length ? [] : [...looks.keys(), ...passes.map((passedElement) => contrasts.get(passedElement))]];
+  return [
+    violations,
+    violations.length ? [] : [...looks.keys(), ...passes.map((passedElement) => contrasts.get(passedElement))],
+  ];
 
   // The usual reporters describe every element that passed.
   function summarize(results) {
@@ -58,4 +62,4 @@ async ({ rules, judged }) => {
       passes: results.find((rule) => rule.id === "color-contrast").passes.map((pass) => pass.node.element),
     };
   }
-}
+};

@@ -16,16 +16,19 @@ const policy = catalog.EntityPolicies.allOf([
 const checks = {
   async asyncapi(text) {
     const errors = (await parser.validate(text)).filter((diagnostic) => diagnostic.severity === 0);
-    if (errors.length) throw new Error(errors.map((diagnostic) => `${diagnostic.path.join(".")}: ${diagnostic.message}`).join("; "));
+    if (errors.length)
+      throw new Error(errors.map((diagnostic) => `${diagnostic.path.join(".")}: ${diagnostic.message}`).join("; "));
   },
   async backstage(entities) {
     for (const entity of entities) {
       await policy.enforce(entity);
-      if (!(await catalog[`${entity.kind.toLowerCase()}EntityV1alpha1Validator`].check(entity))) throw new Error("unknown kind");
+      if (!(await catalog[`${entity.kind.toLowerCase()}EntityV1alpha1Validator`].check(entity)))
+        throw new Error("unknown kind");
     }
   },
   async cloudevents(body) {
-    for (const event of HTTP.toEvent({ headers: { "content-type": "application/cloudevents-batch+json" }, body })) event.validate();
+    for (const event of HTTP.toEvent({ headers: { "content-type": "application/cloudevents-batch+json" }, body }))
+      event.validate();
   },
 };
 

@@ -29,7 +29,12 @@ async function read(text) {
   try {
     const { diagramType } = await mermaid.parse(text);
     const { db } = await mermaid.mermaidAPI.getDiagramFromText(text);
-    return { problem: "", texts: texts[diagramType](db).filter((label) => typeof label === "string").map(decodeEntities) };
+    return {
+      problem: "",
+      texts: texts[diagramType](db)
+        .filter((label) => typeof label === "string")
+        .map(decodeEntities),
+    };
   } catch (error) {
     return { problem: String(error.message ?? error), texts: [] };
   }

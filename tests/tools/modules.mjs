@@ -7,7 +7,9 @@ setInterval(gc, 500).unref();
 
 const { dialect, text, calls } = JSON.parse(readFileSync(0, "utf8"));
 const source = text.replace(/from "(.+)"/g, (_, name) => `from "${import.meta.resolve(name)}"`);
-const generated = text.startsWith("{") ? JSON.parse(text) : await import(`data:text/javascript,${encodeURIComponent(source)}`);
+const generated = text.startsWith("{")
+  ? JSON.parse(text)
+  : await import(`data:text/javascript,${encodeURIComponent(source)}`);
 const library = (await import(dialect)).default;
 
 const breakers = {};

@@ -25,8 +25,14 @@ const provider = new Provider(issuer, {
     { ...client, client_id: "does-not-decode", client_secret: "ab cdA" },
   ],
   pkce: { required: () => true },
-  claims: { profile: ["name", "preferred_username", "groups", "hasgroups", "upn", "realm_access"], email: ["email", "email_verified"] },
-  findAccount: (context, sub) => ({ accountId: sub, claims: () => ({ sub, ...JSON.parse(readFileSync(accounts))[sub] }) }),
+  claims: {
+    profile: ["name", "preferred_username", "groups", "hasgroups", "upn", "realm_access"],
+    email: ["email", "email_verified"],
+  },
+  findAccount: (_context, sub) => ({
+    accountId: sub,
+    claims: () => ({ sub, ...JSON.parse(readFileSync(accounts))[sub] }),
+  }),
   // As in a company, users aren't asked for their consent.
   async loadExistingGrant({ oidc }) {
     const grant = new provider.Grant({ clientId: oidc.client.clientId, accountId: oidc.session.accountId });

@@ -157,7 +157,8 @@ async function attempt(send, { url, init }, timer) {
   if (!init.stream) watchSignal(init.signal, cancel);
   let signal = controller?.signal ?? init.signal;
   if (controller && init.stream && init.signal) signal = AbortSignal.any([controller.signal, init.signal]);
-  const redirects = (timer.redirects = new RedirectChain(send));
+  const redirects = new RedirectChain(send);
+  timer.redirects = redirects;
   const hasRivals = openAttempts++ > 0;
   try {
     const dispatcher = watchDispatcher(init.dispatcher, timer, hasRivals);

@@ -17,7 +17,9 @@ const CONNECTION_OPTIONS = ["httpAgent", "httpsAgent", "proxy", "socketPath", "t
 function requireRecentAxios(axios) {
   const [major, minor] = String(axios.VERSION).split(".").map(Number);
   if (!(major > 1 || (major === 1 && minor >= OLDEST_MINOR_VERSION))) {
-    throw new TypeError(`axios ${axios.VERSION} would bypass the live settings; use 1.${OLDEST_MINOR_VERSION} or later`);
+    throw new TypeError(
+      `axios ${axios.VERSION} would bypass the live settings; use 1.${OLDEST_MINOR_VERSION} or later`,
+    );
   }
 }
 
@@ -229,7 +231,8 @@ class AxiosCall {
   }
 
   async #readBody() {
-    return (this.#body = await readBody(this.#axios, this.#config, this.#response));
+    this.#body = await readBody(this.#axios, this.#config, this.#response);
+    return this.#body;
   }
 
   #settle() {

@@ -28,7 +28,7 @@ function publishMetrics(integration) {
     for (const contract of integration.listUsedContracts()) {
       const attributes = { integration: integration.name, contract };
       const totals = integration.counters(contract);
-      COUNTERS.forEach(([field], index) => observer.observe(counters[index], totals[field], attributes));
+      for (const [index, [field]] of COUNTERS.entries()) observer.observe(counters[index], totals[field], attributes);
       const isOpen = !integration.breakerState(contract).endsWith("closed");
       observer.observe(breaker, Number(isOpen), attributes);
     }

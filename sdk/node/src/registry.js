@@ -72,7 +72,8 @@ class Registry {
   }
 
   close() {
-    return (this.#closing ??= this.#shutDown());
+    this.#closing ??= this.#shutDown();
+    return this.#closing;
   }
 
   /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */

@@ -21,9 +21,9 @@ class BufferedResponse {
   }
 
   static {
-    Object.setPrototypeOf(this.prototype, Response.prototype);
+    Object.setPrototypeOf(BufferedResponse.prototype, Response.prototype);
     for (const name of /** @type {const} */ (["headers", "ok", "redirected", "status", "statusText", "type", "url"])) {
-      Object.defineProperty(this.prototype, name, {
+      Object.defineProperty(BufferedResponse.prototype, name, {
         /** @this {BufferedResponse} */
         get() {
           return this.#original[name];
@@ -35,7 +35,8 @@ class BufferedResponse {
   get body() {
     if (!(this.#original.body instanceof Readable)) return this.#getNative().body;
     // As in node-fetch, looking at the stream doesn't use up the body.
-    return (this.#nodeStream ??= Readable.from(this.#readLazily(), { objectMode: false }));
+    this.#nodeStream ??= Readable.from(this.#readLazily(), { objectMode: false });
+    return this.#nodeStream;
   }
 
   get bodyUsed() {
@@ -90,7 +91,8 @@ class BufferedResponse {
 
   #getNative() {
     if (this.#isUsed) return this.#original;
-    return (this.#copy ??= new Response(this.#bytes, { headers: [...this.#original.headers] }));
+    this.#copy ??= new Response(this.#bytes, { headers: [...this.#original.headers] });
+    return this.#copy;
   }
 }
 

@@ -35,13 +35,14 @@ class Schedule {
   }
 
   runIfDue() {
-    return (this.#running = this.#running.then(async () => {
+    this.#running = this.#running.then(async () => {
       if (!this.#isStopped && this.#getRemainingMs() <= 0) {
         this.#dueAt = Infinity;
         await this.#task();
       }
       this.#setTimer();
-    }));
+    });
+    return this.#running;
   }
 
   stop() {

@@ -53,7 +53,8 @@ class Token {
       .finally(() => {
         if (this.#fetching === pendingToken) this.#fetching = undefined;
       });
-    return (this.#fetching = pendingToken);
+    this.#fetching = pendingToken;
+    return this.#fetching;
   }
 }
 

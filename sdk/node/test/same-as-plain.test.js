@@ -149,7 +149,14 @@ const ADDED_HEADERS = ["x-request-id", "traceparent"];
 const FETCH_CALLS = {
   "a form": (send, url) => send(`${url}/a`, { method: "POST", body: buildForm(new FormData(), new Blob([BYTES])) }),
   "a Request": (send, url) => send(new Request(`${url}/moved?to=/bytes`, { method: "PUT", body: "Zoë" })),
-  "odd headers": (send, url) => send(`${url}/missing`, { headers: [["X-A", "1"], ["x-a", ""], ["X-B", "é"]] }),
+  "odd headers": (send, url) =>
+    send(`${url}/missing`, {
+      headers: [
+        ["X-A", "1"],
+        ["x-a", ""],
+        ["X-B", "é"],
+      ],
+    }),
   "an invalid header": (send, url) => send(`${url}/a`, { headers: { "X A": "1" } }),
   compression: (send, url) => send(`${url}/zipped`),
   "a stream": (send, url) => send(`${url}/bytes`, { stream: true }),
