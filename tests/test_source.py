@@ -165,9 +165,6 @@ def test_the_python_sdk_has_no_import_circle():
         for module, names in imports.items()
     }
 
-    # Only type checkers follow this import, for the released type of `Integration.registry`.
-    graph["integration_registry.integration"].remove("integration_registry.registry")
-
     order = list(TopologicalSorter(graph).static_order())
 
     assert "integration_registry.integration" in graph["integration_registry.registry"]
