@@ -94,12 +94,12 @@ def list_missing_brokers(options: argparse.Namespace) -> list[str]:
 
 def measure_queries(options: argparse.Namespace) -> Measurements:
     from bench.letters import fill, questions, rates
-    from registry.brokers import Place
+    from registry.brokers import QueueAddress
     from registry.models import Integration
     from tests.registry.dead_letters.brokers.worlds import RedisStreamsWorld
 
     world = RedisStreamsWorld(os.environ["REDIS_URL"])
-    source = rates.define(world, Place(world.url, "many.dead"), Place(world.url, "orders.dead-0")).pk
+    source = rates.define(world, QueueAddress(world.url, "many.dead"), QueueAddress(world.url, "orders.dead-0")).pk
     # Make every redrive require a second person, so that the page of a plan also queries who could approve it.
     Integration.objects.update(criticality="critical")
     measurements: Measurements = {}

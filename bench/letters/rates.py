@@ -12,7 +12,7 @@ from unittest.mock import patch
 from django.conf import settings
 from django.utils import timezone
 
-from registry.brokers import Place
+from registry.brokers import QueueAddress
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
 from registry.dead_letters.redrives.route import Route
@@ -119,7 +119,7 @@ def drive(key: int) -> None:
         raise RuntimeError(f"The redrive is {job.state}: {job.paused_because}")
 
 
-def define(world: World, dead: Place, topic: Place) -> DeadLetterSource:
+def define(world: World, dead: QueueAddress, topic: QueueAddress) -> DeadLetterSource:
     """Define a source for this place, as its owner would, with the topic of this round."""
     now, number = timezone.now(), next(_numbers)
     login, _, host = dead.url.rpartition("@")

@@ -19,7 +19,7 @@ from registry.formats.exporters.landscape import (
     LayoutTimeout,
     LineStatus,
     Link,
-    Place,
+    MapNode,
     Reach,
     arrange,
     build_graph,
@@ -54,7 +54,7 @@ class MapView:
     """A map, and the systems that the text next to it lists."""
 
     graph: Graph = field(default_factory=lambda: Graph({}, ()))
-    focus: Place | None = None
+    focus: MapNode | None = None
     dependents: tuple[Reach, ...] = ()
     """The systems that depend on the one in focus, the nearest first."""
     dependencies: tuple[Reach, ...] = ()
@@ -183,7 +183,7 @@ def _find_layout(graph_json: str) -> dict[str, Any]:
     return layout
 
 
-def build_url(element: Place | Link) -> str:
+def build_url(element: MapNode | Link) -> str:
     """Return the link of a box or line: a page, or the list entry of a line with several integrations."""
     if isinstance(element, Link):
         if element.observed_load:

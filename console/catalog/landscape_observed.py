@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from django.db.models import Max, Q
 
-from registry.formats.exporters.landscape import Graph, Link, Place
+from registry.formats.exporters.landscape import Graph, Link, MapNode
 from registry.models import Observation
 from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
@@ -34,10 +34,10 @@ def add_observed_lines(graph: Graph, filters: MapFilters, system: str) -> tuple[
         if (consumer, provider) not in designed
     ]
     new_names = {name for link in links for name in (link.start, link.end)} - graph.places.keys()
-    places = {name: Place(name, "system", name, is_known=False) for name in sorted(new_names)}
+    places = {name: MapNode(name, "system", name, is_known=False) for name in sorted(new_names)}
     teams = dict(graph.teams)
     for catalog_system in rows.list_catalog_systems(new_names) if new_names else ():
-        places[catalog_system.slug] = Place(
+        places[catalog_system.slug] = MapNode(
             catalog_system.slug, "system", catalog_system.name, catalog_system.team, slug=catalog_system.slug
         )
         teams[catalog_system.team] = catalog_system.team_name

@@ -7,7 +7,7 @@ from django.urls import reverse
 
 from console.catalog.landscape_map import build_url
 from console.integration import status
-from registry.formats.exporters.landscape import Agreement, Graph, Link, Place
+from registry.formats.exporters.landscape import Agreement, Graph, Link, MapNode
 from registry.models import Integration
 
 
@@ -42,12 +42,12 @@ def describe(graph: Graph, key: str, environment: str) -> Selection | None:
     return Selection(title, facts, _list_integrations(lines, environment), uses, links)
 
 
-def _describe_place(graph: Graph, place: Place) -> str:
+def _describe_place(graph: Graph, place: MapNode) -> str:
     facts = [place.kind.capitalize(), graph.teams.get(place.team, place.team), place.criticality]
     return " · ".join(filter(None, facts))
 
 
-def _list_links(place: Place) -> list[tuple[str, str]]:
+def _list_links(place: MapNode) -> list[tuple[str, str]]:
     url = build_url(place)
     links = [(f"Open the {place.kind}", url)] if url else []
     if place.kind == "system" and place.slug:

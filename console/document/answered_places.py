@@ -5,10 +5,10 @@ from functools import cached_property
 
 from registry.design.record import documents
 from registry.design.record.answers import Answer
-from registry.design.writing.places import Place
+from registry.design.writing.places import RecordNode
 
 
-class AnsweredPlace(Place):
+class AnsweredNode(RecordNode):
     has_new_answer = False
 
     @cached_property

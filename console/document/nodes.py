@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from console.document.answered_places import AnsweredPlace
+from console.document.answered_places import AnsweredNode
 from console.document.pickers import Names
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import find_name, spell_path
@@ -14,7 +14,7 @@ NEW_ROW = "~new"
 """Stands for the identity of a table's empty last row, until something is typed into it."""
 
 
-class Node(AnsweredPlace):
+class Node(AnsweredNode):
     """Templates walk it by field names. `blocks.listing.build_tree` makes the nodes of a record."""
 
     BLOCKS: ClassVar[Mapping[str, "Block"]]

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 from django.db.models import Q, Value
 
-from console.document.answered_places import AnsweredPlace
+from console.document.answered_places import AnsweredNode
 from console.fields import lists
 from console.fields.text import format_for_control
 from registry.design.custom_values import Definition
@@ -19,7 +19,7 @@ from registry.models import Broker, CustomField, Environment, System, Team
 from registry.services.validation import is_storable
 from registry.support.names import derive_slug
 
-P = TypeVar("P", bound=AnsweredPlace)
+P = TypeVar("P", bound=AnsweredNode)
 SAFE_TO_REPEAT = "contracts.*.idempotent"
 MAX_SUGGESTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
@@ -56,12 +56,12 @@ class Names:
         systems, teams, _ = self._systems_and_teams
         return systems if kind == "systems" else teams
 
-    def list_names(self, node: AnsweredPlace) -> list[str]:
+    def list_names(self, node: AnsweredNode) -> list[str]:
         slugs = list_slugs(node)
         names = self.get_by_slug(node.spec.suggestions) if slugs else {}
         return [names.get(slug, slug) for slug in slugs]
 
-    def write(self, node: AnsweredPlace) -> str:
+    def write(self, node: AnsweredNode) -> str:
         """Return a stored value as the text of its control."""
         if node.answer:
             return node.answer.text
@@ -74,7 +74,7 @@ class Names:
             return "".join(self.list_names(node))
         return format_for_control(node.spec, node.stored)
 
-    def list_options(self, kind: str, node: AnsweredPlace) -> Iterable[str]:
+    def list_options(self, kind: str, node: AnsweredNode) -> Iterable[str]:
         if kind == "topics":
             names = [topic.name for topic in self.record.topics] + [topic.dead_letter for topic in self.record.topics]
             return dict.fromkeys(filter(None, names))
@@ -96,7 +96,7 @@ class Names:
             rows.append(items.build_row(CustomValue(name=slug), len(items.children) + len(rows), identity))
         return rows
 
-    def find_custom_field(self, node: AnsweredPlace) -> Definition | None:
+    def find_custom_field(self, node: AnsweredNode) -> Definition | None:
         """Return the definition, if the node is the value of a custom field."""
         if node.parent is None or node.pattern != "overview.custom_fields.*.value":
             return None
@@ -104,7 +104,7 @@ class Names:
         return self.custom_fields.get(slug) or Definition(slug, slug or "Unnamed", "text")
 
 
-def list_slugs(node: AnsweredPlace) -> list[str]:
+def list_slugs(node: AnsweredNode) -> list[str]:
     if node.spec.is_list:
         return list(node.stored)
     return [node.stored] if node.stored else []

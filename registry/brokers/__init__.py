@@ -13,12 +13,12 @@ from .base import (
     BrokerMessage,
     Headers,
     IdKind,
-    ListedPlace,
+    ListedQueue,
     MessageBatch,
     Mode,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
-    Place,
+    QueueAddress,
     QueueBusy,
     SendingForbidden,
     SendOutcome,
@@ -39,7 +39,7 @@ from .sqs_description import SQS
 BROKERS = {"kafka": KAFKA, "nats": NATS, "rabbitmq": RABBITMQ, "redis-streams": REDIS_STREAMS, "sqs": SQS}
 
 
-def connect(broker: str, place: Place) -> Broker:
+def connect(broker: str, place: QueueAddress) -> Broker:
     """Open a connection to `place`. Raises KeyError if the broker isn't in BROKERS, and BrokerError if it can't be
     reached.
     """

@@ -100,7 +100,7 @@ class QueueBusy(BrokerError):
     """Another consumer is reading, and only one may."""
 
 
-class NoSuchPlace(BrokerError):
+class NoSuchQueue(BrokerError):
     """The broker has no queue, stream or topic of this name."""
 
 
@@ -133,7 +133,7 @@ def refuse_management(path: str) -> NoReturn:
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class QueueAddress:
     """A queue, stream or topic of a broker."""
 
     url: str
@@ -149,7 +149,7 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True)
-class ListedPlace:
+class ListedQueue:
     """A queue, stream or topic in a broker's list."""
 
     name: str
@@ -293,7 +293,7 @@ class Broker(Protocol):
         """
         return self.measure_depth().messages
 
-    def list_places(self) -> list[ListedPlace]:
+    def list_places(self) -> list[ListedQueue]:
         """List the broker's queues, streams or topics. For this, a connection is opened to the place ""."""
         raise UnsupportedOperation("This broker doesn't list its queues.")
 
@@ -306,7 +306,7 @@ class Broker(Protocol):
         return groups
 
     def check_destination(self) -> None:
-        """Raise NoSuchPlace if the place to which messages would be sent doesn't exist."""
+        """Raise NoSuchQueue if the place to which messages would be sent doesn't exist."""
         self.measure_depth()
 
     def count_partitions(self) -> int | None:

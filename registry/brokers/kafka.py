@@ -37,12 +37,12 @@ from .base import (
     BrokerMessage,
     Depth,
     Headers,
-    ListedPlace,
+    ListedQueue,
     LogBroker,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
     PeekResult,
-    Place,
+    QueueAddress,
     SendOutcome,
     SendStatus,
     Unreachable,
@@ -119,7 +119,7 @@ class Kafka(LogBroker, Broker):
     The cursor is the position reached in each partition, as JSON.
     """
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: QueueAddress) -> None:
         self.name = place.name
         self.errors = deque[KafkaError](maxlen=20)
         """What the client reported in the background. Its exceptions don't name the cause."""
@@ -223,8 +223,8 @@ class Kafka(LogBroker, Broker):
             start |= {int(message.partition): int(message.position) + 1 for message in messages}
             yield from messages
 
-    def list_places(self) -> list[ListedPlace]:
-        return [ListedPlace(name) for name in self._fetch_topics(None) if not name.startswith("__")]
+    def list_places(self) -> list[ListedQueue]:
+        return [ListedQueue(name) for name in self._fetch_topics(None) if not name.startswith("__")]
 
     def count_partitions(self) -> int:
         return len(self._list_partitions())
@@ -391,7 +391,7 @@ class Kafka(LogBroker, Broker):
         if topic.error and topic.error.code() == KafkaError.LEADER_NOT_AVAILABLE:
             raise BrokerBusy(f"The topic {self.name} has no leader at the moment.")
         if topic.error:
-            raise NoSuchPlace(f"There is no topic {self.name}: {topic.error.str()}.")
+            raise NoSuchQueue(f"There is no topic {self.name}: {topic.error.str()}.")
         return sorted(topic.partitions)
 
     def _fetch_bounds(self) -> dict[int, tuple[int, int]]:

@@ -6,14 +6,14 @@ from base64 import urlsafe_b64encode
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
-from .base import Place, Unreachable
+from .base import QueueAddress, Unreachable
 from .kafka_description import MSK_IAM, OAUTH, OAUTH_EXTENSIONS
 
 TOKEN_LIFETIME_S = 900
 """The lifetime that the client is told. Connections are much shorter."""
 
 
-def build_connection_config(place: Place) -> dict[str, Any]:
+def build_connection_config(place: QueueAddress) -> dict[str, Any]:
     address, _, query = place.url.partition("?")
     scheme, _, rest = address.rpartition("://")
     login, _, hosts = rest.rstrip("/").rpartition("@")
@@ -32,7 +32,7 @@ def build_connection_config(place: Place) -> dict[str, Any]:
     return config | {name: file for name, file in files.items() if file}
 
 
-def _build_sasl_config(place: Place, login: str, options: dict[str, str]) -> dict[str, Any]:
+def _build_sasl_config(place: QueueAddress, login: str, options: dict[str, str]) -> dict[str, Any]:
     mechanism = options.get("sasl", "PLAIN")
     user, _, password = map(unquote, login.partition(":"))
     if mechanism == OAUTH:

@@ -28,13 +28,13 @@ from .base import (
     BrokerMessage,
     Depth,
     Headers,
-    ListedPlace,
+    ListedQueue,
     LogBroker,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
     PeekResult,
     PermissionMissing,
-    Place,
+    QueueAddress,
     SendOutcome,
     SendStatus,
     Tls,
@@ -113,7 +113,7 @@ class JetStream(LogBroker, Broker):
     sequence number of the last message seen, and the time the stream was created.
     """
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: QueueAddress) -> None:
         self.name = self.stream_name = place.name
         domain = dict(parse_qsl(urlsplit(place.url).query)).get("domain", "")
         self.api = f"$JS.{domain}.API" if domain else "$JS.API"
@@ -137,15 +137,15 @@ class JetStream(LogBroker, Broker):
         self._wait(self._fetch_state())  # reports a stream that doesn't exist
         try:
             consumer = self._wait(self.stream.consumer_info(self.stream_name, group))
-        except NoSuchPlace:
+        except NoSuchQueue:
             return None
         return (consumer.num_pending or 0) + (consumer.num_ack_pending or 0)
 
-    def list_places(self) -> list[ListedPlace]:
+    def list_places(self) -> list[ListedQueue]:
         names: list[str] = []
         while page := self._wait(self._call_api("NAMES", "", offset=len(names)))["streams"]:
             names += page
-        return [ListedPlace(name) for name in names if not name.startswith(("KV_", "OBJ_"))]
+        return [ListedQueue(name) for name in names if not name.startswith(("KV_", "OBJ_"))]
 
     def check_destination(self) -> None:
         self._wait(self._call_api("INFO", self._find_stream_name()))
@@ -168,7 +168,7 @@ class JetStream(LogBroker, Broker):
         stream = self._find_stream_name()
         try:
             consumer = self._wait(self.stream.consumer_info(stream, group))
-        except NoSuchPlace:
+        except NoSuchQueue:
             return None
         if not consumer.num_pending and not consumer.num_ack_pending:
             return set()
@@ -197,7 +197,7 @@ class JetStream(LogBroker, Broker):
         """Return the stream that stores the subject, or else the stream of this name."""
         names: list[str] | None = self._wait(self._call_api("NAMES", "", subject=self.name))["streams"]
         if not names and "." in self.name:
-            raise NoSuchPlace(f"There is no stream of {self.name}.")
+            raise NoSuchQueue(f"There is no stream of {self.name}.")
         return names[0] if names else self.name
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
@@ -268,7 +268,7 @@ class JetStream(LogBroker, Broker):
         try:
             return future.result(TIMEOUT_S * 2)
         except (NotFoundError, NoStreamResponseError, NoRespondersError, BadSubjectError):
-            raise NoSuchPlace(f"There is no stream of {self.name}.") from None
+            raise NoSuchQueue(f"There is no stream of {self.name}.") from None
         except APIError as api_error:
             error_class = ERROR_CLASSES.get(api_error.err_code or 0, BrokerError)
             raise error_class(f"NATS, {self.name}: {api_error.description or api_error}") from None
@@ -306,10 +306,10 @@ class JetStream(LogBroker, Broker):
     async def _find_stream_by_subject(self) -> Any:
         names = (await self._call_api("NAMES", "", subject=self.name))["streams"]
         if not names:
-            raise NoSuchPlace(f"There is no stream of {self.name}.")
+            raise NoSuchQueue(f"There is no stream of {self.name}.")
         stream_info = await self._call_api("INFO", names[0])
         if stream_info["config"].get("subjects") != [self.name]:
-            raise NoSuchPlace(f"The stream {names[0]} has other subjects too. Give {self.name} a stream of its own.")
+            raise NoSuchQueue(f"The stream {names[0]} has other subjects too. Give {self.name} a stream of its own.")
         return stream_info
 
     async def _fetch_messages(self, after: int, last: int, limit: int) -> tuple[list[BrokerMessage], int]:
@@ -375,7 +375,7 @@ def _replace_id(headers: Headers, message: OutgoingMessage) -> Headers:
     return tuple((name, new_id if name == MESSAGE_ID else value) for name, value in headers)
 
 
-def _build_options(place: Place) -> Any:
+def _build_options(place: QueueAddress) -> Any:
     """Return the client's connection options: the server's address, and its host name if the address is an IP."""
     parts = urlsplit(place.url)
     no_reconnect = {"allow_reconnect": False, "max_reconnect_attempts": 1, "reconnect_time_wait": 0.05}

@@ -40,10 +40,10 @@ from .base import (
     Depth,
     Headers,
     MessageBatch,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
     PeekResult,
-    Place,
+    QueueAddress,
     QueueBusy,
     SendingForbidden,
     SendOutcome,
@@ -100,7 +100,7 @@ class RabbitMQ(Broker):
     from another one of the same name.
     """
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: QueueAddress) -> None:
         self.place = place
         self.is_stream = place.kind == STREAM
         self.modes = frozenset(RABBITMQ.list_modes(place.kind))
@@ -475,7 +475,7 @@ class RabbitMQ(Broker):
                     with suppress(AMQPError, OSError, BrokerBusy):
                         channel.close()
         except NotFound as error:
-            raise NoSuchPlace(f"{self.place.name}: {_describe_error(error)}") from None
+            raise NoSuchQueue(f"{self.place.name}: {_describe_error(error)}") from None
         except (RecoverableConnectionError, OSError) as connection_error:
             raise Unreachable(f"RabbitMQ is not responding: {_describe_error(connection_error)}") from None
         except AMQPError as error:
@@ -485,7 +485,7 @@ class RabbitMQ(Broker):
 class _Lease:
     """Messages delivered and not yet acknowledged. Acknowledging the last delivery number acknowledges all."""
 
-    def __init__(self, channel: Any, place: Place, *, recounts: bool) -> None:
+    def __init__(self, channel: Any, place: QueueAddress, *, recounts: bool) -> None:
         self.channel = channel
         self.recounts = recounts
         self.queue = place.name
@@ -600,7 +600,7 @@ def _compute_legacy_trace(message: BrokerMessage) -> str:
         return ""
 
 
-def _build_connection(place: Place) -> Any:
+def _build_connection(place: QueueAddress) -> Any:
     parts = urlsplit(place.url)
     tls = place.tls
     # Without the expected host name, any valid certificate would be accepted.

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from .base import BrokerError, OutgoingMessage, Place, get_header
+from .base import BrokerError, OutgoingMessage, QueueAddress, get_header
 from .rabbitmq_description import EXCHANGE
 from .rabbitmq_management import Management, is_wait_queue, read_setting
 from .rabbitmq_receipts import REPORT_SECONDS
@@ -40,7 +40,7 @@ class Route:
 
 @dataclass(frozen=True, slots=True)
 class Router:
-    place: Place
+    place: QueueAddress
     management: Management
     may_name_queue: Callable[[str], bool]
     may_write: Callable[[str, str], bool]

@@ -24,12 +24,12 @@ from .base import (
     BrokerError,
     BrokerMessage,
     Depth,
-    ListedPlace,
+    ListedQueue,
     LogBroker,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
     PeekResult,
-    Place,
+    QueueAddress,
     SendOutcome,
     SendStatus,
     Unreachable,
@@ -57,7 +57,7 @@ class RedisStreams(LogBroker, Broker):
     The cursor is the ID and the trace of the last entry seen. The trace shows whether the stream was replaced.
     """
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: QueueAddress) -> None:
         self.name = place.name
         self.field = place.kind or BODY
         # By default, the client repeats a command whose answer was lost, which could add the entry twice.
@@ -136,7 +136,7 @@ class RedisStreams(LogBroker, Broker):
             yield from messages
             last = messages[-1].position
 
-    def list_places(self) -> list[ListedPlace]:
+    def list_places(self) -> list[ListedQueue]:
         names = set[bytes]()
         cursor = 0
         deadline = time.monotonic() + TIMEOUT_S
@@ -144,7 +144,7 @@ class RedisStreams(LogBroker, Broker):
             cursor, keys = self._call(self.redis.scan, cursor, count=5_000, _type="stream")
             names.update(keys)
             if not cursor:
-                return [ListedPlace(to_text(name)) for name in names]
+                return [ListedQueue(to_text(name)) for name in names]
         raise BrokerError("Redis has too many keys to list its streams.")
 
     def list_readers(self) -> list[str]:
@@ -231,7 +231,7 @@ class RedisStreams(LogBroker, Broker):
         except BrokerError as error:
             if not str(error).startswith(("no such key", "WRONGTYPE")):
                 raise
-            raise NoSuchPlace(f"There is no stream {self.name}: {error}.") from None
+            raise NoSuchQueue(f"There is no stream {self.name}: {error}.") from None
         return info
 
     @staticmethod

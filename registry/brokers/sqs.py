@@ -28,13 +28,13 @@ from .base import (
     BrokerMessage,
     Depth,
     Headers,
-    ListedPlace,
+    ListedQueue,
     MessageBatch,
     Mode,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
     PeekResult,
-    Place,
+    QueueAddress,
     SendOutcome,
     SendStatus,
     Unreachable,
@@ -72,7 +72,7 @@ class SQS(Broker):
 
     modes = frozenset({Mode.COUNTS, Mode.CONSUME})
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: QueueAddress) -> None:
         parts = urlsplit(place.url)
         if not (parts.username and parts.password):
             # Without a key, the client would look for this machine's credentials, although nobody asked for that.
@@ -150,14 +150,14 @@ class SQS(Broker):
             return replace(message, headers=(*message.headers, (f"{SYSTEM}maxReceiveCount", str(tries))))
         return message
 
-    def list_places(self) -> list[ListedPlace]:
+    def list_places(self) -> list[ListedQueue]:
         urls: list[str] = []
         paging: dict[str, str] = {}
         while True:
             response = self._call("list_queues", MaxResults=1_000, **paging)
             urls += response.get("QueueUrls", [])
             if not response.get("NextToken"):
-                return [ListedPlace(url.rpartition("/")[2]) for url in urls]
+                return [ListedQueue(url.rpartition("/")[2]) for url in urls]
             paging = {"NextToken": response["NextToken"]}
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
@@ -211,7 +211,7 @@ class SQS(Broker):
             return getattr(self.client, name)(**params)
         except ClientError as client_error:
             error = client_error.response["Error"]
-            error_class = NoSuchPlace if error.get("Code") in NO_QUEUE else BrokerError
+            error_class = NoSuchQueue if error.get("Code") in NO_QUEUE else BrokerError
             raise error_class(f"SQS, {self.name}: {error.get('Message', error.get('Code'))}") from None
         except BotoCoreError as connection_error:
             raise Unreachable(f"SQS is not responding: {connection_error}") from None

@@ -9,7 +9,7 @@ from registry.access import permissions
 from registry.brokers import BROKERS, Mode
 from registry.dead_letters import sources
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.connecting.own_places import DRAMATIQ_DELAY_SUFFIX, PlaceFinder
+from registry.dead_letters.connecting.own_places import DRAMATIQ_DELAY_SUFFIX, QueueFinder
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
 from registry.models import DeadLetterSource, Person, RedriveJob, SourceDestination
 from registry.services.validation import Validator
@@ -46,7 +46,7 @@ def propose(source: DeadLetterSource) -> list[str]:
     if source.topic or not source.broker.is_active or not has_queues:
         return []
     covered = {source.place, *(destination.origin for destination in source.allowed_destinations)}
-    queues = PlaceFinder(source).failure_origins
+    queues = QueueFinder(source).failure_origins
     covered.update(queue + DRAMATIQ_DELAY_SUFFIX for queue in queues)
     return shorten([queue for queue in queues if queue not in covered], MAX_PROPOSALS, "proposed queues")
 

@@ -110,7 +110,7 @@ _COUNT_IN_ROLLOUT = """
 """
 
 
-class Place(NamedTuple):
+class ReportTarget(NamedTuple):
     """The IDs for the slugs in a report, and the running rollout there."""
 
     system_id: int
@@ -131,7 +131,7 @@ class Previous:
     shares: Mapping[str, Any] = field(default_factory=dict)
 
 
-Places = dict[tuple[str, str, str], Place]
+Places = dict[tuple[str, str, str], ReportTarget]
 """By the slugs of the system, the environment and the integration, which is "" for the instance itself."""
 
 
@@ -148,7 +148,9 @@ class Batch:
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
 
-    def add(self, report: Report, slug: str, instance_id: int, place: Place, earlier: Mapping[int, Previous]) -> None:
+    def add(
+        self, report: Report, slug: str, instance_id: int, place: ReportTarget, earlier: Mapping[int, Previous]
+    ) -> None:
         """Add the part of a report about one integration. `earlier` has the earlier reports of its process."""
         reported, previous = report.integrations[slug], earlier.get(place.integration_id, Previous())
         if is_late(reported, previous.counters, previous.shares):
@@ -192,7 +194,7 @@ class Batch:
         if request.share_ppm is not None:
             self.claims[key][report.process] = Claim(replace(request, is_last=True), 0, 0, 0)
 
-    def _count_in_rollout(self, place: Place, reported: IntegrationReport, growth: Growth) -> None:
+    def _count_in_rollout(self, place: ReportTarget, reported: IntegrationReport, growth: Growth) -> None:
         """Add the calls between two reports of the same release to the version that the instance uses."""
         assert place.rollout_id
         group = "new" if reported.content_hash == place.rollout_hash else "old"
@@ -243,7 +245,7 @@ def _find_places(cursor: Any, reports: Sequence[Report]) -> Places:
     for report in reports:
         keys.update((report.system, report.environment, slug) for slug in ("", *report.integrations))
     cursor.execute(_FIND_PLACES, list(map(list, zip(*keys, strict=True))))
-    places = {row[:3]: Place(*row[3:]) for row in cursor.fetchall() if row[5] or not row[2]}
+    places = {row[:3]: ReportTarget(*row[3:]) for row in cursor.fetchall() if row[5] or not row[2]}
     if missing_keys := keys - places.keys():
         raise LookupError(min(missing_keys))
     return places
@@ -278,7 +280,7 @@ def _read_previous(cursor: Any, reports: Sequence[Report], instance_ids: list[in
     return previous
 
 
-def _build_row(reported: IntegrationReport, place: Place) -> dict[str, Any]:
+def _build_row(reported: IntegrationReport, place: ReportTarget) -> dict[str, Any]:
     refused = reported.refused
     return {
         "integration": place.integration_id,

@@ -24,7 +24,7 @@ from registry.design.record.testing import Scenario
 from registry.design.record.topics import Topic
 from registry.design.untrusted import parse_untrusted
 from registry.design.untrusted.json_comments import blank_comments
-from registry.design.writing.places import Place
+from registry.design.writing.places import RecordNode
 from registry.search import words
 
 MAX_LINE_LENGTH = 20_000
@@ -137,7 +137,7 @@ def _build_contract_rows(
 ) -> tuple[Row, ...]:
     """Remembered, because an edit leaves most contracts as they were."""
     contract = secret_text.change_texts(contract, secret_text.mask_unfinished)
-    place = Place.from_record(DesignRecord())["contracts"].build_row(contract, index)
+    place = RecordNode.from_record(DesignRecord())["contracts"].build_row(contract, index)
     place.item_step = pointer.removeprefix("contracts")
     own_piece = Piece("contract", pointer, _build_title(contract), place.anchor)
     pieces = [own_piece, *_read_part(place, place.anchor, own_piece)]
@@ -163,7 +163,7 @@ def iter_pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
     """Yield the integration itself, then the pieces of its record in the order of the document."""
     root = Piece("integration", "", name)
     children: list[Piece] = []
-    for place in Place.from_record(record):
+    for place in RecordNode.from_record(record):
         section = place.spec.name
         anchor = FIELD_ANCHORS.get(section) or place.anchor or section
         parent = (
@@ -188,7 +188,7 @@ def _list_marks(record: DesignRecord, new_teams: Iterable[str]) -> list[str]:
     return list(dict.fromkeys(f"@{name}={value}" for name, value in filters if value))
 
 
-def _read_field(place: Place, anchor: str, parent: Piece) -> list[Piece]:
+def _read_field(place: RecordNode, anchor: str, parent: Piece) -> list[Piece]:
     """Add the text of a part or a list of parts to the piece `parent`, and return the separate pieces in it."""
     if place.spec.kind == "group":
         return _read_part(place, anchor, parent)
@@ -218,7 +218,7 @@ def _split_long_note(note: Piece) -> list[Piece]:
     ]
 
 
-def _read_part(place: Place, anchor: str, parent: Piece) -> list[Piece]:
+def _read_part(place: RecordNode, anchor: str, parent: Piece) -> list[Piece]:
     part, pointer = place.stored, place.pointer
     if isinstance(part, Policy):
         return list(_iter_policy_pieces(part, pointer))

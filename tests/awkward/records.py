@@ -22,7 +22,7 @@ LIMITS = (600, 300, 100)
 
 
 @dataclass
-class Place:
+class TextSlot:
     """A text of a document, which may be absent."""
 
     part: type
@@ -59,9 +59,9 @@ def list_places(document, part=DesignRecord):
                 places += list_places(row, inner)
         elif accepts(part, name, "any-text"):
             if is_list:
-                places += [Place(part, name, content, index) for index in range(len(content or ()))]
+                places += [TextSlot(part, name, content, index) for index in range(len(content or ()))]
             else:
-                places.append(Place(part, name, document, name))
+                places.append(TextSlot(part, name, document, name))
     return places
 
 
@@ -81,13 +81,13 @@ def build_scrambled_document(texts):
 def rename(document, texts, is_acceptable):
     """Replace as many texts as `is_acceptable` allows: first equal texts together, and then field by field."""
     places = list_places(document)
-    for choose_group in (Place.read, lambda place: (place.part, place.name)):
-        groups: dict[object, list[Place]] = {}
+    for choose_group in (TextSlot.read, lambda place: (place.part, place.name)):
+        groups: dict[object, list[TextSlot]] = {}
         for place in places:
             groups.setdefault(choose_group(place), []).append(place)
         groups.pop(None, None)
         changes = [(group, texts.random.choice(list_texts(group, texts))) for group in groups.values()]
-        if choose_group is not Place.read:
+        if choose_group is not TextSlot.read:
             changes = [(group, text) for group, text in changes if not group[0].read() or texts.random.random() < 0.3]
         keep_acceptable(changes, is_acceptable)
 

@@ -19,7 +19,7 @@ from django.utils import timezone
 
 from registry import brokers
 from registry.access import permissions
-from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable, UnsupportedOperation
+from registry.brokers import BROKERS, BrokerError, NoSuchQueue, QueueAddress, Unreachable, UnsupportedOperation
 from registry.brokers.base import PermissionMissing, refuse_management
 from registry.brokers.description import InvalidAddress, Login
 from registry.brokers.rabbitmq_management import NO_STATISTICS, WRONG_ANSWER, Management
@@ -191,7 +191,9 @@ def _open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]
     try:
         url = _build_url(broker, address, credentials.secret)
         with broker_secrets.open_tls(broker) as tls:
-            client = _connect(broker, Place(url, name, kind, tls, credentials.token, partial(_ask_management, broker)))
+            client = _connect(
+                broker, QueueAddress(url, name, kind, tls, credentials.token, partial(_ask_management, broker))
+            )
             try:
                 yield client
             finally:
@@ -200,7 +202,7 @@ def _open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]
         raise type(error)(broker_secrets.redact(str(error), credentials.secret, credentials.token)) from None
 
 
-def _connect(broker: Broker, place: Place) -> brokers.Broker:
+def _connect(broker: Broker, place: QueueAddress) -> brokers.Broker:
     """Connect, and replace unexpected client errors, whose text may contain the password in any form."""
     try:
         return brokers.connect(broker.kind, place)
@@ -296,7 +298,7 @@ def check_connection(broker: Broker, place: str | None = None, *, by: Person) ->
                     client.list_places()  # Some clients only log in with their first request.
                 return _check_management(broker)
             count = client.measure_depth().messages  # Only None for a place that is opened as a RabbitMQ stream.
-    except NoSuchPlace as missing_error:
+    except NoSuchQueue as missing_error:
         return ConnectionTest(True, f"The broker responds. {missing_error}")
     except Unreachable as error:
         return ConnectionTest(False, f"{_diagnose_tls(broker)} {error}".strip())

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from registry.brokers import BROKERS, BrokerError, ListedPlace
+from registry.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.failure_headers.retry_names import RETRY_PART, strip_retry
 from registry.dead_letters.origins import is_same_consumer
@@ -15,13 +15,13 @@ DRAMATIQ_DELAY_SUFFIX = ".DQ"
 
 
 @dataclass
-class PlaceFinder:
+class QueueFinder:
     """Asks the broker for its list once. What the broker doesn't say isn't found."""
 
     source: DeadLetterSource
 
     @cached_property
-    def listed_places(self) -> dict[str, ListedPlace]:
+    def listed_places(self) -> dict[str, ListedQueue]:
         try:
             return {place.name: place for place in places.list_places(self.source.broker)}
         except BrokerError:

@@ -2,7 +2,7 @@
 
 import re
 
-from registry.brokers import BROKERS, BrokerError, ListedPlace
+from registry.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections
 from registry.models import Broker
 
@@ -22,12 +22,12 @@ def is_queue(broker: Broker, kind: str) -> bool:
     return BROKERS[broker.kind].is_queue(kind)
 
 
-def list_places(broker: Broker) -> list[ListedPlace]:
+def list_places(broker: Broker) -> list[ListedQueue]:
     """Return the broker's places, likely dead-letter queues first. Raises BrokerError."""
     if BROKERS[broker.kind].has_management_api:
         queues = connections.open_management(broker).list_queues()
         places = [
-            ListedPlace(name, str(queue.get("type", "")), queue.get("messages")) for name, queue in queues.items()
+            ListedQueue(name, str(queue.get("type", "")), queue.get("messages")) for name, queue in queues.items()
         ]
     else:
         with connections.open(broker, "") as client:

@@ -7,7 +7,7 @@ from datetime import datetime
 from django.db.models import Count, QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerError, NoSuchPlace, Unreachable
+from registry.brokers import BrokerError, NoSuchQueue, Unreachable
 from registry.dead_letters.collection.leases import report_unexpected
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.content import payloads
@@ -56,7 +56,7 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: b
     listed_names, note = None, ""
     try:
         listed_names = _fetch_readers(route, letters) if asks_broker else None
-    except NoSuchPlace as error:
+    except NoSuchQueue as error:
         return Audience(problem=f"{MISSING} {truncate(str(error), 400)}", is_missing=True)
     except Unreachable as error:
         return Audience(problem=truncate(str(error), 500))

@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
-from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Unreachable
+from registry.brokers import BROKERS, BrokerError, NoSuchQueue, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, IndexedTopic, ObservedTopic
 from registry.services.validation import truncate
@@ -66,7 +66,7 @@ def _ask(broker: Broker, topic: ObservedTopic, kind: str) -> bool:
             if BROKERS[broker.kind].has_plain_topics:
                 topic.consumer_groups = sorted(truncate(name, 300) for name in client.list_readers())
             topic.retention_ms = client.fetch_retention_ms()
-    except NoSuchPlace as error:
+    except NoSuchQueue as error:
         # Elsewhere, a design's topic may be an exchange or a subject, which the client doesn't look up.
         if kind == "queue" or BROKERS[broker.kind].has_plain_topics:
             topic.exists = False

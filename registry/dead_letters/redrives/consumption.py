@@ -7,10 +7,10 @@ from django.db.models import OuterRef, Q, QuerySet, Subquery, Value
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
-from registry.brokers import BrokerError, NoSuchPlace
+from registry.brokers import BrokerError, NoSuchQueue
 from registry.brokers.receipts import Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections, places
-from registry.dead_letters.connecting.own_places import PlaceFinder
+from registry.dead_letters.connecting.own_places import QueueFinder
 from registry.dead_letters.redrives import results
 from registry.dead_letters.redrives.receipts import ReceiptRequest
 from registry.dead_letters.redrives.route import load_route
@@ -57,7 +57,7 @@ def record_reading(job: RedriveJob) -> datetime | None:
 def _fetch_receipts(job: RedriveJob, topic: str, sent_by_failure: SentByFailure) -> dict[int, Receipt]:
     try:
         return dict(_ask_destination(job, topic, sent_by_failure))
-    except NoSuchPlace:
+    except NoSuchQueue:
         receipt = Receipt(Evidence.GONE, f"The broker no longer had {topic} after it was sent.")
     except BrokerError as error:
         receipt = Receipt(Evidence.WAITING, f"The broker doesn't say whether it was taken. {error}")
@@ -65,7 +65,7 @@ def _fetch_receipts(job: RedriveJob, topic: str, sent_by_failure: SentByFailure)
 
 
 def _ask_destination(job: RedriveJob, topic: str, sent_by_failure: SentByFailure) -> Iterator[tuple[int, Receipt]]:
-    route, finder = load_route(job.source, topic), PlaceFinder(job.source)
+    route, finder = load_route(job.source, topic), QueueFinder(job.source)
     with connections.open(job.source.broker, topic, job.topics[topic]) as client:
         for (consumer, origin), messages in sent_by_failure.items():
             group = consumer or job.consumer_groups.get(topic, "")

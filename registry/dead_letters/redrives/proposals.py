@@ -10,7 +10,7 @@ from django.db.models import Count, Max, QuerySet
 from registry.brokers import BROKERS
 from registry.dead_letters import destinations
 from registry.dead_letters.connecting import readers
-from registry.dead_letters.connecting.own_places import PlaceFinder, simplify
+from registry.dead_letters.connecting.own_places import QueueFinder, simplify
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.redrives import targets
@@ -126,8 +126,8 @@ class Proposer:
         return kinds | {rule.topic: rule.topic_kind for rule in self.source.allowed_destinations}
 
     @cached_property
-    def finder(self) -> PlaceFinder:
-        return PlaceFinder(self.source)
+    def finder(self) -> QueueFinder:
+        return QueueFinder(self.source)
 
     def propose_own_places(self, origin: str, consumer: str) -> list[Option]:
         """Return the places that reach only one consumer of an origin that several may read."""

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from registry.brokers import BROKERS, Broker, Mode, UnsupportedOperation
 from registry.brokers.receipts import TAKEN, Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections, places
-from registry.dead_letters.connecting.own_places import PlaceFinder, simplify
+from registry.dead_letters.connecting.own_places import QueueFinder, simplify
 from registry.dead_letters.failure_headers.retry_names import strip_topic_suffix
 from registry.dead_letters.origins import is_same_consumer
 from registry.dead_letters.redrives.route import Route
@@ -20,7 +20,7 @@ class ReceiptRequest:
 
     client: Broker
     route: Route
-    finder: PlaceFinder
+    finder: QueueFinder
     consumer: str
     origin: str
     messages: Sequence[SentMessage]

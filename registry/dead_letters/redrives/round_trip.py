@@ -22,7 +22,7 @@ from registry.brokers.redis_streams_description import BODY, moves_body
 from registry.dead_letters import edits
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import connections
-from registry.dead_letters.connecting.own_places import PlaceFinder
+from registry.dead_letters.connecting.own_places import QueueFinder
 from registry.dead_letters.content import contents, envelopes, payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
@@ -123,7 +123,7 @@ def estimate_seconds(plan: Plan, trips: Iterable[RoundTrip], count: int) -> int:
 def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *, sends_envelopes: bool) -> RoundTrip:
     trip = RoundTrip()
     destination = Destination(source.broker.kind, plan.topic, plan.topic_kind, source.place)
-    schemas, finder = SourceSchemas(source), PlaceFinder(source)
+    schemas, finder = SourceSchemas(source), QueueFinder(source)
     newest = list(_load_newest(source, letters))
     edit_by_letter = {edit.letter_id: edit for edit in edits.select_newest([letter for letter, _ in newest])}
     try:

@@ -12,7 +12,7 @@ from ..record.contracts import CALL_PROTOCOLS, FORBID_RETRY, HTTP, Contract, Err
 from ..record.events import Event
 from ..record.policy import LIMITS_BY_ACTION
 from ..writing.new_items import METHODS_WITH_BODY
-from ..writing.places import Place
+from ..writing.places import RecordNode
 from . import read_yaml
 
 Plain = dict[str, Any]
@@ -34,7 +34,7 @@ class Offer:
     """What the record would have to state to be offered more."""
 
 
-def build_offer(block: Place, slug: str) -> Offer | None:
+def build_offer(block: RecordNode, slug: str) -> Offer | None:
     if block.pattern not in _BUILDERS and block.pattern not in _load_entries():
         return None
     if find_answer(block.root.stored.answers, block.pointer):
@@ -72,7 +72,7 @@ def _list_features(record: DesignRecord, contract: Contract) -> set[str]:
     return {name for name, stated in features.items() if stated}
 
 
-def _select_entries(block: Place, slug: str) -> Offer:
+def _select_entries(block: RecordNode, slug: str) -> Offer:
     """Outside a contract, an entry has to fit one of the record's contracts."""
     record = block.root.stored
     contracts = [block.contract.stored] if block.contract else record.contracts or [Contract()]
@@ -94,7 +94,7 @@ def _select_entries(block: Place, slug: str) -> Offer:
     return Offer(rows, tuple(words for feature, words in _CHOICES.items() if feature in lacking))
 
 
-def _offer_for_empty_block(block: Place, slug: str) -> Offer:
+def _offer_for_empty_block(block: RecordNode, slug: str) -> Offer:
     if documents.dump(block.stored):
         return Offer(None)
     if block.spec.kind == "items":
@@ -102,7 +102,7 @@ def _offer_for_empty_block(block: Place, slug: str) -> Offer:
     return _offer_for_blanks(block, slug)
 
 
-def _offer_for_blanks(block: Place, slug: str) -> Offer:
+def _offer_for_blanks(block: RecordNode, slug: str) -> Offer:
     fields = {}
     for entry in _select_entries(block, slug).content:
         for name, plain in entry.items():
@@ -111,11 +111,11 @@ def _offer_for_blanks(block: Place, slug: str) -> Offer:
     return Offer(fields)
 
 
-def _is_blank(place: Place) -> bool:
+def _is_blank(place: RecordNode) -> bool:
     return place.stored in (None, ()) and not find_answer(place.root.stored.answers, place.pointer)
 
 
-def _offer_retries(block: Place, slug: str) -> Offer:
+def _offer_retries(block: RecordNode, slug: str) -> Offer:
     """Retries can't be submitted without their details, so these stay on offer once their number is typed."""
     assert block.contract
     if block.stored.max_retries == 0:
@@ -131,7 +131,7 @@ def _offer_retries(block: Place, slug: str) -> Offer:
     return Offer(fields)
 
 
-def _offer_errors(block: Place, slug: str) -> Offer:
+def _offer_errors(block: RecordNode, slug: str) -> Offer:
     """An imported table has the provider's errors, but not what the consumer does after them."""
     if not block.stored:
         return _select_entries(block, slug)
@@ -158,7 +158,7 @@ def _choose_action(row: ErrorRow, contract: Contract, usual_rows: list[Plain]) -
     return "alert_and_stop"
 
 
-def _offer_for_operation(block: Place, slug: str) -> Offer:
+def _offer_for_operation(block: RecordNode, slug: str) -> Offer:
     """The credential's header belongs to the authentication."""
     assert block.contract
     operation, key_header = block.stored, block.contract.stored.idempotency_header
@@ -175,7 +175,7 @@ def _offer_for_operation(block: Place, slug: str) -> Offer:
     return Offer({"headers": headers} | fields)
 
 
-def _offer_for_event(block: Place, slug: str) -> Offer:
+def _offer_for_event(block: RecordNode, slug: str) -> Offer:
     """Events mostly arrive as the one above them does, or else on a topic of their own name."""
     event, record = block.stored, block.root.stored
     above = record.events[block.index - 1] if block.index else Event()
@@ -190,7 +190,7 @@ def _offer_for_event(block: Place, slug: str) -> Offer:
     return Offer({name: plain for name, plain in fields.items() if plain and _is_blank(block[name])})
 
 
-def _offer_ordering(block: Place, slug: str) -> Offer:
+def _offer_ordering(block: RecordNode, slug: str) -> Offer:
     topics = block.root.stored.topics
     settled_names = {row.topic for row in block.stored} | {topic.dead_letter for topic in topics} | {None}
     return Offer(
@@ -198,7 +198,7 @@ def _offer_ordering(block: Place, slug: str) -> Offer:
     )
 
 
-_BUILDERS: dict[str, Callable[[Place, str], Offer]] = {
+_BUILDERS: dict[str, Callable[[RecordNode, str], Offer]] = {
     "contracts.*.errors": _offer_errors,
     "contracts.*.operations.*": _offer_for_operation,
     "contracts.*.policy.retry": _offer_retries,

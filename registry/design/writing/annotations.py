@@ -4,13 +4,16 @@ from ..record import addresses, documents
 from ..record.answers import Answer
 from ..record.field_names import spell_path
 from .drafts import Draft
-from .places import Place
+from .places import RecordNode
 
 
 def follow_places(before: Draft, after: Draft) -> Draft:
     """An answer ends when its place gets a value or is deleted. The paragraph of a deleted block becomes a note."""
     earlier, record = before.record, after.record
-    old_root, root = Place.from_record(earlier, before.identities), Place.from_record(record, after.identities)
+    old_root, root = (
+        RecordNode.from_record(earlier, before.identities),
+        RecordNode.from_record(record, after.identities),
+    )
     new_pointers: dict[str | None, str | None] = {}
     for about in [note.about for note in earlier.notes] + [answer.about for answer in earlier.answers]:
         if about and (old_place := old_root.find(about)):

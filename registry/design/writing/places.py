@@ -62,7 +62,7 @@ def _get_positions(part: type[Part]) -> dict[str, int]:
     return {name: position for position, name in enumerate(part.model_fields)}
 
 
-class Place:
+class RecordNode:
     """A value, a part, or a list of parts. No attribute is named like a field of the record."""
 
     parent: Self | None

@@ -9,7 +9,7 @@ from .. import merge
 from ..diff import matching
 from ..record import DesignRecord, addresses
 from ..record.base import Part, holds_parts
-from .places import Place
+from .places import RecordNode
 from .renames import follow_renames
 
 _REFERRED_TO_FIRST = ("parties", "topics", "contracts", "attachments")
@@ -83,7 +83,7 @@ def _apply(effects: RenameEffects, address: str, name: Any) -> None:
 
 
 def _follow_pointers(before: DesignRecord, record: DesignRecord) -> DesignRecord:
-    old_root, root = Place.from_record(before), Place.from_record(record)
+    old_root, root = RecordNode.from_record(before), RecordNode.from_record(record)
     for row in (*old_root["notes"], *old_root["answers"]):
         if row.stored.about and (place := old_root.find(row.stored.about)):
             record = addresses.replace(record, f"{row.address}.about", root.descend(place.address).pointer)

@@ -9,7 +9,7 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.upgrades import FORMAT, upgrade
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities
-from registry.design.writing.places import Place
+from registry.design.writing.places import RecordNode
 
 from ..accounts.people import Person
 from ..checks import SHA256, set_exactly_when
@@ -125,12 +125,12 @@ class Revision(models.Model):
         """Return where the subject of a comment is now, or None if it was deleted."""
         if not place_id or self.has_lost_identities:
             return first_pointer
-        place = Place.from_record(self.record, self.identities).find_by_id(place_id)
+        place = RecordNode.from_record(self.record, self.identities).find_by_id(place_id)
         return place.pointer if place else None
 
     def find_place_id(self, pointer: str) -> str:
         """Return "" if the record has nothing there."""
-        place = Place.from_record(self.record, self.identities).find(pointer)
+        place = RecordNode.from_record(self.record, self.identities).find(pointer)
         return place.id if place else ""
 
 

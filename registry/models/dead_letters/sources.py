@@ -72,7 +72,7 @@ class DeadLetterSource(models.Model):
     topic = models.CharField(max_length=300, blank=True)
     """The topic or queue of the design to which messages are redriven, unless another destination fits better."""
     topic_kind = models.CharField(max_length=20, blank=True)
-    """The kind of the topic, for brokers that have several: see `brokers.Place.kind`."""
+    """The kind of the topic, for brokers that have several: see `brokers.QueueAddress.kind`."""
     place = models.CharField(max_length=300)
     """The name of the dead letter queue, stream or topic at the broker."""
     place_kind = models.CharField(max_length=20, blank=True)

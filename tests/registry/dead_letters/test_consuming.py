@@ -11,7 +11,7 @@ import pytest
 from django.db import DataError
 from django.utils import timezone
 
-from registry.brokers import Place
+from registry.brokers import QueueAddress
 from registry.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
@@ -136,8 +136,8 @@ def test_killed_readers_messages_are_redelivered_in_order(queue: DeadLetterSourc
         assert [message.body for message in batch.messages] == [b"%d" % number for number in range(9)]
 
 
-def get_queue_place(queue: DeadLetterSource) -> Place:
-    return Place(queue.broker.url, queue.place, "quorum")
+def get_queue_place(queue: DeadLetterSource) -> QueueAddress:
+    return QueueAddress(queue.broker.url, queue.place, "quorum")
 
 
 def expect_and_crash(queue: DeadLetterSource) -> None:

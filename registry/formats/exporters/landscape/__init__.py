@@ -1,6 +1,18 @@
 """The landscape map of systems and their integrations. Graphviz calculates the layout in a child process."""
 
-from .graph import Agreement, Contract, Event, Graph, Link, Party, Place, ServingEnvironment, System, Topic, build_graph
+from .graph import (
+    Agreement,
+    Contract,
+    Event,
+    Graph,
+    Link,
+    MapNode,
+    Party,
+    ServingEnvironment,
+    System,
+    Topic,
+    build_graph,
+)
 from .graphviz import Layout, LayoutError, LayoutTimeout, arrange
 from .parts import build_teams_graph, focus_on_team, select_around
 from .picture import LineStatus, build_layout_request, render_landscape_svg, write_landscape_mermaid

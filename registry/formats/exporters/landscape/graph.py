@@ -81,7 +81,7 @@ class System:
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class MapNode:
     """A box on the map. Its criticality is the highest of its integrations."""
 
     key: str
@@ -148,7 +148,7 @@ class Link:
 class Graph:
     """The content of the map, without coordinates."""
 
-    places: Mapping[str, Place]
+    places: Mapping[str, MapNode]
     links: tuple[Link, ...]
     teams: Mapping[str, str] = field(default_factory=dict)
     """The names of teams by slug."""
@@ -250,7 +250,7 @@ def list_readers(topic: Topic, agreement: Agreement) -> list[str]:
 
 def _build_places(
     agreements: list[Agreement], links: tuple[Link, ...], catalog: Mapping[str, System]
-) -> dict[str, Place]:
+) -> dict[str, MapNode]:
     teams = {party.system: party.team for agreement in agreements for party in agreement.parties if party.team}
     levels: dict[str, list[str]] = defaultdict(list)
     for link in links:
@@ -269,10 +269,10 @@ def _build_places(
             topic = declared[key]
             producer = catalog.get(topic.producer)
             team = (producer.team if producer else "") or teams.get(topic.producer, "")
-            places[key] = Place(key, "topic", topic.name, team, max_criticality(criticalities))
+            places[key] = MapNode(key, "topic", topic.name, team, max_criticality(criticalities))
         else:
             system = catalog.get(key)
             team = (system.team if system else "") or teams.get(key, "")
             title = system.name if system else key
-            places[key] = Place(key, "system", title, team, max_criticality(criticalities), system is not None, key)
+            places[key] = MapNode(key, "system", title, team, max_criticality(criticalities), system is not None, key)
     return places

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
-from .graph import Graph, Link, Place
+from .graph import Graph, Link, MapNode
 from .reach import filter_systems, find_blast_radius
 
 
@@ -28,7 +28,7 @@ def select_around(graph: Graph, key: str) -> Graph:
 def focus_on_team(graph: Graph, team: str) -> Graph:
     """Return the systems and topics of one team, with every other team as a single box."""
 
-    def collapse(place: Place) -> Place:
+    def collapse(place: MapNode) -> MapNode:
         return place if place.team == team else _build_team_place(place.team, graph.teams)
 
     representatives = {key: collapse(place) for key, place in graph.places.items()}
@@ -67,5 +67,5 @@ def build_teams_graph(counts: Iterable[tuple[str, str, int]], names: Mapping[str
     return Graph({place.key: place for place in places}, tuple(links))
 
 
-def _build_team_place(slug: str, names: Mapping[str, str]) -> Place:
-    return Place(f"team {slug}", "team", names.get(slug, slug) or "No team", slug=slug)
+def _build_team_place(slug: str, names: Mapping[str, str]) -> MapNode:
+    return MapNode(f"team {slug}", "team", names.get(slug, slug) or "No team", slug=slug)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from ..grid import LINE, Box, Node, Point, Shape
 from ..mermaid import Mermaid
 from ..svg_text import Text, escape_xml, format_attributes, format_coord, format_coords
-from .graph import LEVELS, Graph, Link, Place
+from .graph import LEVELS, Graph, Link, MapNode
 from .graphviz import Layout
 
 MAX_TEAM_LENGTH = 16
@@ -21,7 +21,7 @@ STATUS_WIDTHS = {"call": 98, "message": 106}
 """The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
 SHAPES: dict[str, Shape] = {"system": "box", "topic": "queue", "team": "box"}
-Address = Callable[[Place | Link], str]
+Address = Callable[[MapNode | Link], str]
 """Returns the link of a box or line, or an empty string."""
 
 
@@ -89,7 +89,7 @@ def _describe_map(graph: Graph) -> str:
     return f"Map of {' and '.join(phrases)}" if phrases else "An empty map"
 
 
-def _build_node(graph: Graph, place: Place) -> Node:
+def _build_node(graph: Graph, place: MapNode) -> Node:
     level = f" is-{place.criticality}" if place.criticality and place.kind == "system" else ""
     unknown = "" if place.is_known else " is-unknown"
     team = graph.teams.get(place.team, place.team) or "No team"
@@ -104,11 +104,11 @@ def _build_node(graph: Graph, place: Place) -> Node:
     return Node(place.key, f"is-{place.kind}{level}{unknown}", place.title, facts[place.kind], SHAPES[place.kind])
 
 
-def _measure_width(graph: Graph, place: Place) -> float:
+def _measure_width(graph: Graph, place: MapNode) -> float:
     return round(min(max(_build_node(graph, place).preferred_width, MIN_WIDTH), MAX_WIDTH))
 
 
-def _measure_height(graph: Graph, place: Place) -> float:
+def _measure_height(graph: Graph, place: MapNode) -> float:
     return LINE * len(_build_node(graph, place).texts) + 10
 
 
@@ -174,7 +174,7 @@ def _list_teams(graph: Graph) -> list[str]:
     return list(dict.fromkeys(place.team for place in graph.places.values() if place.team))
 
 
-def _render_box(graph: Graph, place: Place, middle: Point, address: str, role: str) -> str:
+def _render_box(graph: Graph, place: MapNode, middle: Point, address: str, role: str) -> str:
     width, height = _measure_width(graph, place), _measure_height(graph, place)
     box = Box(_build_node(graph, place), middle[0] - width / 2, middle[1] - height / 2, width, height)
     svg = box.svg() + (_render_bars(place.criticality, box) if place.kind == "system" else "")
@@ -252,7 +252,7 @@ def write_landscape_mermaid(graph: Graph) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _write_mermaid_node(chart: Mermaid, place: Place) -> str:
+def _write_mermaid_node(chart: Mermaid, place: MapNode) -> str:
     shape = ("[[", "]]") if place.kind == "topic" else ("[", "]")
     lines = [place.title, *([place.criticality] if place.criticality and place.kind == "system" else [])]
     return chart.write_node(f"place {place.key}", *lines, shape=shape)

@@ -4,16 +4,16 @@ from collections import defaultdict, deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from .graph import Agreement, Graph, Link, Place
+from .graph import Agreement, Graph, Link, MapNode
 
 
 @dataclass(frozen=True, slots=True)
 class Reach:
     """An affected system: its distance, the system before it on the way, and the integrations between them."""
 
-    place: Place
+    place: MapNode
     steps: int
-    through: Place | None
+    through: MapNode | None
     agreements: tuple[Agreement, ...]
 
 
@@ -43,7 +43,7 @@ def find_blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dic
     return dict(sorted(reached.items(), key=lambda entry: entry[1].steps))
 
 
-def _build_reach(place: Place, previous: Reach, link: Link) -> Reach:
+def _build_reach(place: MapNode, previous: Reach, link: Link) -> Reach:
     is_topic = place.kind == "topic"
     through = previous.through if previous.place.kind == "topic" else previous.place
     agreements = link.agreements

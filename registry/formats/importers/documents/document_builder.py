@@ -17,7 +17,7 @@ from .blanks import PLACEHOLDER, is_blank, is_template_text, remove_blank_entrie
 from .blocks import strip_markdown
 from .comments import MARK
 from .headings import CONDITION
-from .leftovers import Place
+from .leftovers import PlacedHeading
 from .parsed_values import AnnotatedValues, ExplicitItem
 from .phrases import CHOICES
 from .template import ValueParser, Values
@@ -41,7 +41,7 @@ LIVE_FIELDS = {
 
 class LiveValue(NamedTuple):
     line: int
-    place: Place
+    place: PlacedHeading
     pointer: str
     holder: Values
     values: Values
@@ -74,7 +74,7 @@ class DocumentBuilder:
         self.generated_lines: set[int] = set()
         """The cover, history and approvals."""
         self.diagram_lines: set[int] = set()
-        self.places: list[Place] = []
+        self.places: list[PlacedHeading] = []
         self.live_values: list[LiveValue] = []
         self.condition = ""
         """A heading or caption that restricts the settings below it."""

@@ -27,7 +27,7 @@ _EXPORTED_NOTE = re.compile(
 
 
 @dataclass(eq=False, repr=False, slots=True)
-class Place:
+class PlacedHeading:
     """A heading of the document, and the chapter of the record that it belongs to."""
 
     line: int
@@ -38,8 +38,8 @@ class Place:
     """Whether it is the title or a heading of the template. It only gets a note if text remains below it."""
     has_own_words: bool = False
     """Whether it says more than the template's heading, and so gets a note in any case."""
-    outer: tuple["Place", ...] = ()
-    neighbors: list["Place"] = field(default_factory=list)
+    outer: tuple["PlacedHeading", ...] = ()
+    neighbors: list["PlacedHeading"] = field(default_factory=list)
     contract: str = ""
     word_lines: list[int] = field(default_factory=list)
     """Its lines that say more than the fields do."""
@@ -51,7 +51,7 @@ class Place:
 class Leftover:
     """The lines of one note."""
 
-    place: Place
+    place: PlacedHeading
     lines: list[str] = field(default_factory=list)
 
     @property
@@ -66,7 +66,7 @@ class Leftover:
 
 def collect_leftovers(
     lines: Sequence[str],
-    places: Sequence[Place],
+    places: Sequence[PlacedHeading],
     used_lines: Collection[int],
     comments: Mapping[int, list[int]],
     limit: int = MAX_NOTES,
@@ -74,7 +74,7 @@ def collect_leftovers(
     """A heading starts a note, unless it is below the heading of the current one. A comment follows its line."""
     moved: dict[int, Leftover] = {}
     places_by_line = {place.line: place for place in places}
-    leftovers = [Leftover(Place(1, LOWEST_LEVEL, FIRST_TITLE, is_structure=True))]
+    leftovers = [Leftover(PlacedHeading(1, LOWEST_LEVEL, FIRST_TITLE, is_structure=True))]
     for number, line in enumerate(lines, 1):
         place = places_by_line.get(number)
         current = leftovers[-1]
@@ -92,18 +92,18 @@ def collect_leftovers(
             leftovers[-1].lines.append(line)
             moved |= dict.fromkeys(comments.get(number, ()), leftovers[-1])
     leftovers = [leftover for leftover in leftovers if not leftover.is_empty]
-    quoted = set[Place]().union(*(leftover.place.outer for leftover in leftovers if leftover.place.about))
+    quoted = set[PlacedHeading]().union(*(leftover.place.outer for leftover in leftovers if leftover.place.about))
     return [leftover for leftover in leftovers if leftover.place not in quoted or leftover.text]
 
 
-def _begin_note(place: Place, lines: Sequence[str]) -> list[str]:
+def _begin_note(place: PlacedHeading, lines: Sequence[str]) -> list[str]:
     """A paragraph has no title, so it begins with the author's own headings."""
     if place.about:
         return [f"**{own.title}**\n" for own in (*place.outer, place) if own.has_own_words or not own.is_structure]
     return [lines[place.line - 1]] if len(place.title) > MAX_TITLE_LENGTH else []
 
 
-def _starts_note(place: Place, current: Place) -> bool:
+def _starts_note(place: PlacedHeading, current: PlacedHeading) -> bool:
     takes_inner_headings = not current.is_structure or ".policy." in current.about
     return place.is_structure or not takes_inner_headings or place.level <= current.level
 

@@ -11,7 +11,7 @@ from .blocks import to_plain_text
 from .comments import locate_comments
 from .document_builder import LiveValue
 from .headings import PLAIN_POLICY_TITLE
-from .leftovers import Place
+from .leftovers import PlacedHeading
 from .markdown import MarkdownReader
 
 MAX_QUOTATIONS = 12
@@ -27,7 +27,7 @@ def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Ite
         for line in () if place.is_structure else place.word_lines:
             for subject in list_mentions(reader.lines[line - 1]):
                 mentions[place.contract, subject].append(line)
-    blocks: dict[Place, list[LiveValue]] = defaultdict(list)
+    blocks: dict[PlacedHeading, list[LiveValue]] = defaultdict(list)
     for live in reader.live_values:
         blocks[live.place].append(live)
     taken_values = []
@@ -70,7 +70,7 @@ def _collect_words(reader: MarkdownReader, excluded: Collection[int]) -> None:
                 place.outer[-1].word_lines.append(line)
 
 
-def _list_words_around(place: Place) -> list[int]:
+def _list_words_around(place: PlacedHeading) -> list[int]:
     lines = list(place.word_lines)
     for outer in place.outer:
         if outer.section in (place.section, "contracts") or not outer.is_structure:
@@ -81,7 +81,9 @@ def _list_words_around(place: Place) -> list[int]:
     return lines
 
 
-def _build_block(lines: Sequence[str], place: Place, values: list[LiveValue], word_lines: list[int]) -> SettingBlock:
+def _build_block(
+    lines: Sequence[str], place: PlacedHeading, values: list[LiveValue], word_lines: list[int]
+) -> SettingBlock:
     settings = {live.line: Setting(live.line, [], _quote(lines, live.line)) for live in values}
     for live in values:
         settings[live.line].values.extend(live.values.items())

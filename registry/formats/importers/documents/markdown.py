@@ -27,7 +27,7 @@ from .headings import (
     parse_bare_heading,
 )
 from .implied_values import add_implied_values
-from .leftovers import Place
+from .leftovers import PlacedHeading
 from .parsed_values import ExplicitItem
 from .phrases import parse_name
 from .remarks import has_extra_words
@@ -57,7 +57,7 @@ class MarkdownReader(TableReader):
         self.reworded = reworded
         self.title = title
         self.name = GENERIC_TITLE.sub("", format_title(title)) if title else ""
-        self.enclosing_places: list[Place] = []
+        self.enclosing_places: list[PlacedHeading] = []
         self.frame: Values = {}
         self.scenario: str | None = None
         self.caption = ""
@@ -131,7 +131,7 @@ class MarkdownReader(TableReader):
             title = " › ".join([*(outer.title for outer in self.enclosing_places if not outer.is_structure), title])
         if is_known and section == "contracts" and block.level > 3 and self.contract.get("name"):
             title = f"{self.contract['name']}: {title}"
-        place = Place(block.line, block.level, title, section, is_known or block == self.title)
+        place = PlacedHeading(block.line, block.level, title, section, is_known or block == self.title)
         place.outer = tuple(self.enclosing_places)
         if self.places and self.places[-1].level <= block.level:
             self.places[-1].neighbors.append(place)

@@ -55,7 +55,7 @@ def add_notes(
         reader.add_note(line, note)
     if missing:
         texts = [f"{reader.lines[line - 1]}\n" for line in sorted(missing)]
-        rest = leftovers.Leftover(leftovers.Place(min(missing), 1, "Other text"), texts)
+        rest = leftovers.Leftover(leftovers.PlacedHeading(min(missing), 1, "Other text"), texts)
         for line, note in leftovers.build_notes([rest], _list_titles(reader)):
             reader.add_note(line, note)
     return setting_blocks
@@ -105,7 +105,9 @@ def _collect_cover(reader: MarkdownReader, lines: Sequence[str], cover_lines: se
     if not cover_lines:
         return []
     other_lines = {number for number, line in enumerate(lines, 1) if line.strip()} - cover_lines
-    places = [leftovers.Place(place.line, place.level, place.title, is_structure=True) for place in reader.places]
+    places = [
+        leftovers.PlacedHeading(place.line, place.level, place.title, is_structure=True) for place in reader.places
+    ]
     parts = leftovers.collect_leftovers(lines, places, other_lines, {}, MAX_COVER_NOTES)
     for part in parts:
         is_cover = part.place.title.lower().startswith(("integration design", leftovers.FIRST_TITLE.lower()))

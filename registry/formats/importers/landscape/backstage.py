@@ -18,7 +18,7 @@ from ..reading.folders import Folder, MainFile
 from ..reading.source import Source, is_json, read_source
 from ..system_guesses import guess_sides
 from ..updates import SECTIONS, adapt_description
-from .model import Landscape, NewIntegration, Place, require_slug, to_title
+from .model import FilePosition, Landscape, NewIntegration, require_slug, to_title
 from .spellings import PROTOCOLS, TYPE_OF_PROTOCOL, match_choice
 
 MAX_DEFINITIONS_SIZE = 10_000_000
@@ -41,7 +41,7 @@ class _Entity:
     key: Key
     metadata: dict[str, Any]
     spec: dict[str, Any]
-    place: Place
+    place: FilePosition
 
     @property
     def name(self) -> str:
@@ -80,7 +80,9 @@ def _read_files(folder: Folder, paths: list[str], landscape: Landscape) -> list[
                     require_slug(entity.key[2], entity.place)
         except InvalidRecord as error:
             errors.append(error)
-            landscape.note(Place(path), f"This file can't be read, and is not imported: {error.problems[0].message}.")
+            landscape.note(
+                FilePosition(path), f"This file can't be read, and is not imported: {error.problems[0].message}."
+            )
         else:
             entities += file_entities
     if errors and not entities:
@@ -93,7 +95,9 @@ def _read_entities(folder: Folder, path: str, landscape: Landscape) -> Iterator[
         prefix = ("items",) if "items" in as_dict(source.value) else ()
         entries = as_list(source.value["items"] if prefix else source.value)
         for index, value in enumerate(map(as_dict, entries or [source.value])):
-            place = Place(path, f"line {offset + (source.get_line((*prefix, index) if entries else ('kind',)) or 1)}")
+            place = FilePosition(
+                path, f"line {offset + (source.get_line((*prefix, index) if entries else ('kind',)) or 1)}"
+            )
             metadata = as_dict(value.get("metadata"))
             identity = (value.get("kind"), metadata.get("namespace"), metadata.get("name"))
             kind, namespace, name = (to_title(field).lower() for field in identity)

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from ..coercion import to_line
 from . import settings
 from .assignments import COLUMN
-from .model import Landscape, Place, normalize_name
+from .model import FilePosition, Landscape, normalize_name
 from .spellings import identify_column, mentions_protocol
 
 COMMON_COLUMNS = ("name", "id", "description")
@@ -22,7 +22,9 @@ DIRECTION = (
 )
 
 
-def map_columns(header: list[str], rows: Sequence[list[str]], place: Place, landscape: Landscape) -> dict[str, int]:
+def map_columns(
+    header: list[str], rows: Sequence[list[str]], place: FilePosition, landscape: Landscape
+) -> dict[str, int]:
     """Return the position of each meaning. A column for the note has NOTE, its position and its heading as meaning."""
     meanings = _ask_for_meanings(header, rows, place, landscape)
     supported = _list_supported(meanings, landscape)
@@ -70,7 +72,9 @@ def _label(meanings: Sequence[str], subject: str, landscape: Landscape) -> dict[
     return labels
 
 
-def _ask_for_meanings(header: list[str], rows: Sequence[list[str]], place: Place, landscape: Landscape) -> list[str]:
+def _ask_for_meanings(
+    header: list[str], rows: Sequence[list[str]], place: FilePosition, landscape: Landscape
+) -> list[str]:
     options = {NOTE: "Keep as a note", SKIP: "Leave out"}
     options |= _label((*SIDES, *(f"{side} team" for side in SIDES), *INTEGRATION_COLUMNS), "integration", landscape)
     options |= _label(SYSTEM_COLUMNS, "system", landscape)

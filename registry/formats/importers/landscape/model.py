@@ -20,7 +20,7 @@ TYPES_FROM_PROVIDER = ("asynchronous", "file_based")
 """The types of integration whose source is the provider."""
 
 
-class Place(NamedTuple):
+class FilePosition(NamedTuple):
     """A file, and a line or row in it."""
 
     file: str
@@ -42,7 +42,7 @@ def to_title(value: Any) -> str:
     return characters.remove_hidden(to_line(value, 200) or "")
 
 
-def require_slug(name: str, place: Place) -> str:
+def require_slug(name: str, place: FilePosition) -> str:
     slug = names.derive_slug(name)
     return slug or place.refuse(f"no slug can be made from “{name[:80]}”", "Use letters or digits.")
 
@@ -61,7 +61,7 @@ class Names:
         normalized = normalize_name(name)
         return self._by_slug.get(normalized) or self._by_name.get(normalized)
 
-    def add(self, name: str, place: Place, identifier: str = "") -> str:
+    def add(self, name: str, place: FilePosition, identifier: str = "") -> str:
         slug = self.find(identifier or name) or require_slug(identifier or name, place)
         self._by_slug.setdefault(normalize_name(slug), slug)
         self._by_name.setdefault(normalize_name(name), slug)
@@ -73,7 +73,7 @@ class NewIntegration:
     """An integration whose parties are added to its document when their teams are known."""
 
     name: str
-    place: Place
+    place: FilePosition
     parties: dict[str, str] = field(default_factory=dict)
     """The role of each system, or "" if the file doesn't tell."""
     document: dict[str, Any] = field(default_factory=dict)
@@ -85,7 +85,7 @@ class NewIntegration:
     other_type: str = ""
     """The type that the API reads where the console follows the protocol, and the reverse."""
     is_named_from_provider: bool = False
-    remarks: dict[tuple[str, ...], Place] = field(default_factory=dict)
+    remarks: dict[tuple[str, ...], FilePosition] = field(default_factory=dict)
     """The cells of a row that filled no field, each with its heading, and the first row that has them."""
 
 
@@ -107,23 +107,23 @@ class Landscape:
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
     integrations: dict[str, NewIntegration] = field(default_factory=dict)
-    notes: dict[str, list[Place]] = field(default_factory=dict)
+    notes: dict[str, list[FilePosition]] = field(default_factory=dict)
     """What was guessed or not imported, and where."""
 
-    def note(self, place: Place, text: str) -> None:
+    def note(self, place: FilePosition, text: str) -> None:
         self.notes.setdefault(text, []).append(place)
 
-    def add_team(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+    def add_team(self, name: str, place: FilePosition, identifier: str = "", **values: str) -> str:
         return self._add(self.teams, self.team_names.add(name, place, identifier), name, place, values) if name else ""
 
-    def add_system(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+    def add_system(self, name: str, place: FilePosition, identifier: str = "", **values: str) -> str:
         return self._add(self.systems, self.system_names.add(name, place, identifier), name, place, values)
 
     def get_or_add_integration(
         self,
         consumers: list[str],
         providers: list[str],
-        place: Place,
+        place: FilePosition,
         name: str = "",
         identifier: str = "",
         *,
@@ -152,13 +152,13 @@ class Landscape:
             place.refuse(f"there are more than {MAX_INTEGRATIONS:,} integrations", "Import the file in parts.")
         return integration
 
-    def fill(self, target: dict[str, Any], values: Mapping[str, Any], name: str, place: Place) -> None:
+    def fill(self, target: dict[str, Any], values: Mapping[str, Any], name: str, place: FilePosition) -> None:
         """Add values. The first one of a field is kept."""
         for field_name, value in values.items():
             if value and target.setdefault(field_name, value) != value:
                 self.note(place, f"{name} already has another {field_name}. The first one is kept.")
 
-    def _add(self, entries: dict[str, Any], slug: str, name: str, place: Place, values: dict[str, str]) -> str:
+    def _add(self, entries: dict[str, Any], slug: str, name: str, place: FilePosition, values: dict[str, str]) -> str:
         self.fill(entries.setdefault(slug, {"name": to_title(name)}), values, slug, place)
         if len(entries) > MAX_NAMES:
             place.refuse(f"there are more than {MAX_NAMES:,} systems or teams", "Import the file in parts.")

@@ -14,7 +14,7 @@ from ..reading.files import refuse
 from . import settings, spellings
 from .assignments import FIRST_ROW, WORDS
 from .columns import CUSTOM_PREFIX, HEADER_FIX, NOTE, PAIRS, map_columns
-from .model import TYPES_FROM_PROVIDER, Landscape, NewIntegration, Place, to_title
+from .model import TYPES_FROM_PROVIDER, FilePosition, Landscape, NewIntegration, to_title
 from .spellings import match_choice, score_header
 from .tables import MAX_TITLE_ROWS, Table
 
@@ -46,7 +46,7 @@ def read(tables: list[Table], landscape: Landscape) -> None:
         starts = [_find_first_row(table) for table in tables]
     if tables and all(start is None for start in starts):
         refuse(f"has no known header in its first {MAX_TITLE_ROWS} rows", HEADER_FIX, tables[0].place.file)
-    rows: list[tuple[Place, Row]] = []
+    rows: list[tuple[FilePosition, Row]] = []
     for table, start in zip(tables, starts, strict=True):
         if start is not None:
             rows += _read_rows(table, start, landscape)
@@ -81,7 +81,7 @@ def _find_first_row(table: Table) -> int | None:
     return next((index for index, width in enumerate(widths) if width > max(1, max(widths) / 2)), None)
 
 
-def _ask_about_first_row(place: Place, cells: list[str], landscape: Landscape) -> str:
+def _ask_about_first_row(place: FilePosition, cells: list[str], landscape: Landscape) -> str:
     """Systems may be called Client and App, so a few known words don't prove a header."""
     has_value = any(match_choice(cell, spellings.PROTOCOLS) for cell in cells)
     if not landscape.assignments.can_ask or score_header(cells) > min(1 + has_value, len(cells) - 1):
@@ -111,7 +111,7 @@ def _find_header(table: Table) -> int | None:
     return ranks.index(max(ranks)) if any(ranks) else None
 
 
-def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[Place, Row]]:
+def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[FilePosition, Row]]:
     """Yield the rows below a header. Another header may follow an empty row."""
     header: list[str] = []
     columns: dict[str, int] = {}
@@ -144,14 +144,14 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
         is_after_gap = not filled
 
 
-def _check_width(cells: list[str], header: list[str], place: Place, table: Table, landscape: Landscape) -> None:
+def _check_width(cells: list[str], header: list[str], place: FilePosition, table: Table, landscape: Landscape) -> None:
     if table.is_text and any(cells[len(header) :]):
         place.refuse("has more cells than the header", "Put text that contains the separator in quotes.")
     if any(cell and not heading for cell, heading in zip(cells, header, strict=False)):
         landscape.note(place, "Cells in a column without a header are not imported.")
 
 
-def _build_row(cells: list[str], columns: dict[str, int], place: Place) -> Row:
+def _build_row(cells: list[str], columns: dict[str, int], place: FilePosition) -> Row:
     row: Row = defaultdict(str)
     for name, index in columns.items():
         cell = cells[index] if index < len(cells) else ""
@@ -170,7 +170,7 @@ def _get_identifier(row: Row) -> str:
     return row["id"] if any(map(str.isalpha, row["id"])) else ""
 
 
-def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
+def _add_system(row: Row, place: FilePosition, landscape: Landscape) -> None:
     name = row["name"] or row["system"] or _get_identifier(row)
     if not name:
         landscape.note(place, "This row names no system, and is not imported.")
@@ -187,7 +187,7 @@ def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
         landscape.system_names.add(row["id"], place, slug)
 
 
-def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
+def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> None:
     protocol, kind, criticality = _read_choices(row, place, landscape)
     sides = PAIRS[0] if "consumer" in row else PAIRS[1]
     kind, other_kind = _follow_protocol(row, protocol, kind, place, landscape)
@@ -247,7 +247,7 @@ def _is_source_the_caller(row: Row, protocol: str, landscape: Landscape) -> bool
     return not (landscape.guesses_sides and has_unknown_protocol)
 
 
-def _follow_protocol(row: Row, protocol: str, kind: str, place: Place, landscape: Landscape) -> tuple[str, str]:
+def _follow_protocol(row: Row, protocol: str, kind: str, place: FilePosition, landscape: Landscape) -> tuple[str, str]:
     """Return the type, and the other one if the row's type and its protocol give opposite sides."""
     implied = spellings.TYPE_OF_PROTOCOL.get(protocol, kind)
     if "consumer" in row or (implied in TYPES_FROM_PROVIDER) == (kind in TYPES_FROM_PROVIDER):
@@ -259,7 +259,7 @@ def _follow_protocol(row: Row, protocol: str, kind: str, place: Place, landscape
     return kind, implied
 
 
-def _add_settings(row: Row, contracts: list[dict[str, Any]], place: Place, landscape: Landscape) -> None:
+def _add_settings(row: Row, contracts: list[dict[str, Any]], place: FilePosition, landscape: Landscape) -> None:
     """Any other words of the row may limit its values, so a person decides (ADR 57)."""
     cells = {}
     for meaning, label in settings.list_options(landscape.environments).items():
@@ -282,7 +282,7 @@ def _add_settings(row: Row, contracts: list[dict[str, Any]], place: Place, lands
         contract.update(settings.merge_setting(contract, label, cells[label]))
 
 
-def _read_custom_values(row: Row, subject: str, place: Place, landscape: Landscape) -> dict[str, str]:
+def _read_custom_values(row: Row, subject: str, place: FilePosition, landscape: Landscape) -> dict[str, str]:
     values = {}
     for definition in landscape.custom_fields.get(subject, ()):
         cell = row[CUSTOM_PREFIX + definition.slug]
@@ -295,7 +295,7 @@ def _read_custom_values(row: Row, subject: str, place: Place, landscape: Landsca
     return values
 
 
-def _read_choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, str, str]:
+def _read_choices(row: Row, place: FilePosition, landscape: Landscape) -> tuple[str, str, str]:
     """Return the protocol, type and criticality. People put protocols and types in either column."""
     protocols, types = {}, {}
     for column in ("type", "protocol"):
@@ -327,7 +327,7 @@ def _ask_for_value(row: Row, column: str, options: dict[str, str], landscape: La
     return landscape.assignments.ask(column, row[column], options, [" → ".join(row[side] for side in sides)])
 
 
-def _add_systems(cell: str, team: str, place: Place, landscape: Landscape) -> list[str]:
+def _add_systems(cell: str, team: str, place: FilePosition, landscape: Landscape) -> list[str]:
     parts = [cell] if landscape.system_names.find(cell) else re.split("[,;\n]", cell)
     names = [part.strip() for part in parts if part.strip()]
     if len(names) > MAX_SYSTEMS_IN_CELL:

@@ -19,7 +19,7 @@ from registry.support.names import derive_slug
 from ..coercion import to_prose
 from ..reading import archives
 from ..reading.files import decode_text, refuse
-from .model import Landscape, Place
+from .model import FilePosition, Landscape
 from .spellings import score_header
 
 MAX_ROWS = 20_000
@@ -39,8 +39,8 @@ _NOT_WESTERN = re.compile(r"[^\x00-\x7f]{3}|[a-z][^\x00-\x7fß-ÿœ’–—\xa0
 class Table:
     """The rows of a file or sheet, each with its place."""
 
-    place: Place
-    rows: list[tuple[Place, list[str]]]
+    place: FilePosition
+    rows: list[tuple[FilePosition, list[str]]]
     is_text: bool
 
 
@@ -53,7 +53,7 @@ def read_tables(content: bytes, file: str, landscape: Landscape) -> list[Table]:
         refuse("is an .xls workbook, or is protected by a password", "Save it as .xlsx without a password, or as CSV.")
     if archives.is_zip(content):
         return list(_read_sheets(content, file, landscape))
-    return [Table(Place(file), list(_read_csv_rows(_decode_csv(content, file, landscape), file)), is_text=True)]
+    return [Table(FilePosition(file), list(_read_csv_rows(_decode_csv(content, file, landscape), file)), is_text=True)]
 
 
 def _clean_cell(value: Any) -> str:
@@ -68,11 +68,13 @@ def _decode_csv(content: bytes, file: str, landscape: Landscape) -> str:
     except InvalidRecord as error:
         if "not UTF-8" not in str(error) or _NOT_WESTERN.search(text := content.decode("cp1252", "replace")):
             raise
-    landscape.note(Place(file), "The file is not UTF-8, and was read as Windows-1252. Check letters with accents.")
+    landscape.note(
+        FilePosition(file), "The file is not UTF-8, and was read as Windows-1252. Check letters with accents."
+    )
     return decode_text(text.encode())
 
 
-def _read_csv_rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
+def _read_csv_rows(text: str, file: str) -> Iterator[tuple[FilePosition, list[str]]]:
     head = [head_line[:10_000] for head_line in text.split("\n", MAX_TITLE_ROWS)[:MAX_TITLE_ROWS]]
     separator = max(SEPARATORS, key=lambda sign: max(score_header(head_line.split(sign)) for head_line in head))
     if not any(score_header(head_line.split(separator)) for head_line in head):
@@ -86,7 +88,7 @@ def _read_csv_rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
         for cells in reader:
             if line > MAX_ROWS or any(cells[MAX_COLUMNS:]):
                 refuse(f"line {line}: the limit is {MAX_ROWS:,} lines and {MAX_COLUMNS} columns", TOO_LARGE_FIX)
-            yield Place(file, f"line {line}"), [cell and _clean_cell(cell) for cell in cells[:MAX_COLUMNS]]
+            yield FilePosition(file, f"line {line}"), [cell and _clean_cell(cell) for cell in cells[:MAX_COLUMNS]]
             line = reader.line_num + 1
     except csv.Error:
         fix = "Close the quote right before the separator, and double the quotes inside the cell."
@@ -96,7 +98,7 @@ def _read_csv_rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
 def _read_sheets(content: bytes, file: str, landscape: Landscape) -> Iterator[Table]:
     cells_left = 10 * MAX_CELLS
     for sheet in _load_workbook(content).worksheets:
-        place = Place(file, f"sheet {_clean_cell(sheet.title)}")
+        place = FilePosition(file, f"sheet {_clean_cell(sheet.title)}")
         if sheet.sheet_state != "visible":
             landscape.note(place, "Hidden sheets are not imported.")
             continue
@@ -109,7 +111,7 @@ def _read_sheets(content: bytes, file: str, landscape: Landscape) -> Iterator[Ta
         cells_left -= height * width
         if height > MAX_ROWS or width > MAX_COLUMNS or cells_left < 0:
             refuse(f"{place.position}: the limit is {MAX_ROWS:,} rows and {MAX_COLUMNS} columns", TOO_LARGE_FIX)
-        rows = [(Place(file, f"{place.position}, row {number + 1}"), [""] * width) for number in range(height)]
+        rows = [(FilePosition(file, f"{place.position}, row {number + 1}"), [""] * width) for number in range(height)]
         for (row, column), value in values.items():
             rows[row - 1][1][column - 1] = _clean_cell(value)
         if any(dimension.hidden for dimension in sheet.row_dimensions.values()):
@@ -117,8 +119,8 @@ def _read_sheets(content: bytes, file: str, landscape: Landscape) -> Iterator[Ta
         yield Table(place, rows, is_text=False)
 
 
-def _read_cell(cell: Any, sheet: Place, landscape: Landscape) -> Any:
-    place = Place(sheet.file, f"{sheet.position}, row {cell.row}")
+def _read_cell(cell: Any, sheet: FilePosition, landscape: Landscape) -> Any:
+    place = FilePosition(sheet.file, f"{sheet.position}, row {cell.row}")
     with suppress(IndexError):  # The workbook lacks the cell's style.
         if cell.font.strike:
             landscape.note(place, "Struck rows and cells are imported too.")

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from registry import brokers
-from registry.brokers import Broker, BrokerMessage, Place, connect
+from registry.brokers import Broker, BrokerMessage, QueueAddress, connect
 from registry.dead_letters.collection import collecting
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
@@ -35,12 +35,12 @@ def world(urls: dict[object, str], request: pytest.FixtureRequest, monkeypatch: 
 
 
 @pytest.fixture
-def place(world: World) -> Place:
+def place(world: World) -> QueueAddress:
     return world.place()
 
 
 @pytest.fixture
-def broker(world: World, place: Place) -> Iterator[Broker]:
+def broker(world: World, place: QueueAddress) -> Iterator[Broker]:
     connected_broker = connect(world.broker, place)
     yield connected_broker
     connected_broker.close()
@@ -59,7 +59,7 @@ def sum_sizes(messages: Any) -> int:
 
 
 @pytest.mark.parametrize("world", LOGS, indirect=True)
-def test_reads_return_all_messages_within_the_byte_limit(world: World, place: Place, broker: Broker) -> None:
+def test_reads_return_all_messages_within_the_byte_limit(world: World, place: QueueAddress, broker: Broker) -> None:
     world.put(place, *build_messages())
     received, cursor, reads = list[BrokerMessage](), "", 0
     while (page := broker.peek(cursor, 500)).messages:
@@ -73,7 +73,7 @@ def test_reads_return_all_messages_within_the_byte_limit(world: World, place: Pl
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_batches_return_all_messages_near_the_byte_limit(world: World, place: Place, broker: Broker) -> None:
+def test_batches_return_all_messages_near_the_byte_limit(world: World, place: QueueAddress, broker: Broker) -> None:
     world.put(place, *build_messages())
     received, batches = list[BrokerMessage](), 0
     while True:
@@ -91,7 +91,7 @@ def test_batches_return_all_messages_near_the_byte_limit(world: World, place: Pl
 
 @pytest.mark.parametrize("world", ["redis-streams"], indirect=True)
 def test_redis_transfers_little_more_than_the_byte_limit(
-    world: RedisStreamsWorld, place: Place, broker: Broker, monkeypatch: pytest.MonkeyPatch
+    world: RedisStreamsWorld, place: QueueAddress, broker: Broker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     max_bytes = 400_000
     monkeypatch.setattr("registry.brokers.redis_streams.MAX_BYTES", max_bytes)
@@ -104,7 +104,7 @@ def test_redis_transfers_little_more_than_the_byte_limit(
 
 @pytest.mark.parametrize("world", LOGS, indirect=True)
 def test_single_collection_spans_several_reads(
-    world: World, place: Place, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch
+    world: World, place: QueueAddress, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(brokers, "MAX_BYTES", MAX_SIZE)
     world.put(place, *build_messages())

@@ -14,9 +14,9 @@ from registry.brokers import (
     BrokerMessage,
     Headers,
     Mode,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
-    Place,
+    QueueAddress,
     QueueBusy,
     SendStatus,
     Unreachable,
@@ -107,11 +107,11 @@ def opened(world: World) -> Iterator[list[Broker]]:
 
 
 @pytest.fixture
-def place(world: World) -> Place:
+def place(world: World) -> QueueAddress:
     return world.place()
 
 
-def open_broker(world: World, place: Place, opened: list[Broker]) -> Broker:
+def open_broker(world: World, place: QueueAddress, opened: list[Broker]) -> Broker:
     broker = connect(world.broker, place)
     opened.append(broker)
     return broker
@@ -135,7 +135,7 @@ def test_every_broker_is_tried() -> None:
 
 
 @everywhere
-def test_depth_counts_the_messages(world: World, place: Place, opened: list[Broker]) -> None:
+def test_depth_counts_the_messages(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     assert broker.measure_depth(reads=True).messages == 0
     world.put(place, *build_messages(7))
@@ -143,7 +143,7 @@ def test_depth_counts_the_messages(world: World, place: Place, opened: list[Brok
 
 
 @everywhere
-def test_repeated_counts_leave_the_broker_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+def test_repeated_counts_leave_the_broker_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(world.many))
     before = world.state(place)
     broker = open_broker(world, place, opened)
@@ -161,7 +161,7 @@ def test_repeated_counts_leave_the_broker_unchanged(world: World, place: Place, 
 
 
 @pytest.mark.parametrize("world", ["redis-streams", "nats", "kafka"], indirect=True)
-def test_log_reports_the_time_of_its_oldest_message(world: World, place: Place, opened: list[Broker]) -> None:
+def test_log_reports_the_time_of_its_oldest_message(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     assert broker.measure_depth(reads=True).oldest_at is None
     since = datetime.now(UTC)
@@ -176,7 +176,7 @@ def test_log_reports_the_time_of_its_oldest_message(world: World, place: Place, 
 
 
 @everywhere
-def test_message_with_only_a_body_is_read(world: World, place: Place, opened: list[Broker]) -> None:
+def test_message_with_only_a_body_is_read(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put_bare(place, b"bare")
     broker = open_broker(world, place, opened)
     [message] = broker.peek("", 5).messages if world.is_log else take_messages(broker)
@@ -184,7 +184,7 @@ def test_message_with_only_a_body_is_read(world: World, place: Place, opened: li
 
 
 @logs
-def test_repeated_reads_leave_the_log_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+def test_repeated_reads_leave_the_log_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(1_000))
     before = world.state(place)
     broker = open_broker(world, place, opened)
@@ -199,7 +199,7 @@ def test_repeated_reads_leave_the_log_unchanged(world: World, place: Place, open
 
 
 @logs
-def test_reading_resumes_at_the_cursor(world: World, place: Place, opened: list[Broker]) -> None:
+def test_reading_resumes_at_the_cursor(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(5))
     first = open_broker(world, place, opened).peek("", 3)
     again = open_broker(world, place, opened).peek(first.cursor, 10)
@@ -213,7 +213,9 @@ def test_reading_resumes_at_the_cursor(world: World, place: Place, opened: list[
 
 
 @pytest.mark.parametrize("world", ["redis-streams", "nats"], indirect=True)
-def test_unread_deleted_messages_are_reported_as_skipped(world: World, place: Place, opened: list[Broker]) -> None:
+def test_unread_deleted_messages_are_reported_as_skipped(
+    world: World, place: QueueAddress, opened: list[Broker]
+) -> None:
     world.put(place, *build_messages(6))
     broker = open_broker(world, place, opened)
     seen = broker.peek("", 2)
@@ -273,7 +275,7 @@ def test_legacy_position_only_cursor_is_still_accepted(world: World, opened: lis
 
 @pytest.mark.parametrize("world", BOUNDED, indirect=True)
 def test_messages_above_the_byte_limit_arrive_in_several_batches(
-    world: World, place: Place, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
+    world: World, place: QueueAddress, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A single message above the limit is still returned. A batch from a queue also contains the messages that were
     already on their way.
@@ -302,7 +304,7 @@ def test_messages_above_the_byte_limit_arrive_in_several_batches(
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic"], indirect=True)
 def test_messages_beyond_a_batch_are_not_delivered(
-    world: World, place: Place, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
+    world: World, place: QueueAddress, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(rabbitmq, "MAX_BYTES", 1_000)
     monkeypatch.setattr(rabbitmq, "MAX_IN_TRANSIT", 10)
@@ -316,7 +318,7 @@ def test_messages_beyond_a_batch_are_not_delivered(
 
 
 @logs
-def test_nothing_is_taken_from_a_log(world: World, place: Place, opened: list[Broker]) -> None:
+def test_nothing_is_taken_from_a_log(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     assert Mode.CONSUME not in broker.modes
     with pytest.raises(UnsupportedOperation):
@@ -324,7 +326,7 @@ def test_nothing_is_taken_from_a_log(world: World, place: Place, opened: list[Br
 
 
 @queues
-def test_queue_does_not_support_cursor_reads(world: World, place: Place, opened: list[Broker]) -> None:
+def test_queue_does_not_support_cursor_reads(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     assert Mode.CURSOR not in broker.modes
     with pytest.raises(UnsupportedOperation):
@@ -333,7 +335,7 @@ def test_queue_does_not_support_cursor_reads(world: World, place: Place, opened:
 
 @queues
 def test_taken_messages_are_exclusive_and_removed_once_settled(
-    world: World, place: Place, opened: list[Broker]
+    world: World, place: QueueAddress, opened: list[Broker]
 ) -> None:
     world.put(place, *build_messages(15))
     broker, other = open_broker(world, place, opened), open_broker(world, place, opened)
@@ -353,7 +355,7 @@ def test_taken_messages_are_exclusive_and_removed_once_settled(
 
 
 @queues
-def test_unsettled_messages_return_to_the_queue(world: World, place: Place, opened: list[Broker]) -> None:
+def test_unsettled_messages_return_to_the_queue(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(4))
     broker = open_broker(world, place, opened)
     with broker.take(4) as batch:
@@ -364,7 +366,7 @@ def test_unsettled_messages_return_to_the_queue(world: World, place: Place, open
 
 
 @pytest.mark.parametrize("world", ["sqs", "rabbitmq-quorum"], indirect=True)
-def test_queue_reports_the_delivery_count(world: World, place: Place, opened: list[Broker]) -> None:
+def test_queue_reports_the_delivery_count(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(2))
     broker = open_broker(world, place, opened)
     for times in range(3):
@@ -374,7 +376,9 @@ def test_queue_reports_the_delivery_count(world: World, place: Place, opened: li
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic"], indirect=True)
-def test_identity_survives_redelivery_but_differs_per_failure(world: World, place: Place, opened: list[Broker]) -> None:
+def test_identity_survives_redelivery_but_differs_per_failure(
+    world: World, place: QueueAddress, opened: list[Broker]
+) -> None:
     world.put(place, (b"once", (("n", "1"),), None, "id-1"), (b"once", (("n", "2"),), None, "id-1"))
     broker, seen = open_broker(world, place, opened), []
     for _ in range(2):
@@ -386,14 +390,14 @@ def test_identity_survives_redelivery_but_differs_per_failure(world: World, plac
 
 
 @queues
-def test_empty_queue_returns_an_empty_batch(world: World, place: Place, opened: list[Broker]) -> None:
+def test_empty_queue_returns_an_empty_batch(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     with open_broker(world, place, opened).take(5) as batch:
         assert list(batch.messages) == []
         batch.acknowledge()
 
 
 @everywhere
-def test_sent_message_arrives_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+def test_sent_message_arrives_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     body = HOSTILE if world.carries_bytes else "schön ✓".encode()
     outgoing = OutgoingMessage(body, (("traceparent", "00-1"), ("attempt", "2")), b"order-7", "id-7")
     broker = open_broker(world, place, opened)
@@ -414,7 +418,7 @@ def take_messages(broker: Broker) -> list[BrokerMessage]:
 
 
 @everywhere
-def test_read_message_can_be_sent_again_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+def test_read_message_can_be_sent_again_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, (b"again", (("reason", "no 1"),), None, "id-1"))
     broker, topic = open_broker(world, place, opened), open_broker(world, world.place(), opened)
     [message] = broker.peek("", 5).messages if world.is_log else take_messages(broker)
@@ -425,7 +429,9 @@ def test_read_message_can_be_sent_again_unchanged(world: World, place: Place, op
 
 
 @everywhere
-def test_unsendable_message_has_a_reason_and_blocks_no_other(world: World, place: Place, opened: list[Broker]) -> None:
+def test_unsendable_message_has_a_reason_and_blocks_no_other(
+    world: World, place: QueueAddress, opened: list[Broker]
+) -> None:
     broker = open_broker(world, place, opened)
     for unsendable in world.cannot_carry:
         outcome = broker.send(unsendable)
@@ -435,7 +441,9 @@ def test_unsendable_message_has_a_reason_and_blocks_no_other(world: World, place
 
 
 @everywhere
-def test_any_header_is_either_sent_or_reported_unsendable(world: World, place: Place, opened: list[Broker]) -> None:
+def test_any_header_is_either_sent_or_reported_unsendable(
+    world: World, place: QueueAddress, opened: list[Broker]
+) -> None:
     broker = open_broker(world, place, opened)
     for name, value in HEADERS:
         outcome = broker.send(OutgoingMessage(b"{}", ((name, value),)))
@@ -443,7 +451,7 @@ def test_any_header_is_either_sent_or_reported_unsendable(world: World, place: P
 
 
 @pytest.mark.parametrize("world", ["nats"], indirect=True)
-def test_nats_stores_each_letter_once_whatever_its_id(world: World, place: Place, opened: list[Broker]) -> None:
+def test_nats_stores_each_letter_once_whatever_its_id(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     ours = ("x-registry-root", "1")
     first, again, other = (
@@ -483,7 +491,9 @@ def test_sqs_group_is_kept_but_orders_only_fifo_queues(world: SqsWorld, opened: 
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_unreadable_kafka_header_blocks_no_other_message(world: KafkaWorld, place: Place, opened: list[Broker]) -> None:
+def test_unreadable_kafka_header_blocks_no_other_message(
+    world: KafkaWorld, place: QueueAddress, opened: list[Broker]
+) -> None:
     world.put_unreadable(place)
     world.put(place, (b"after", (), b"", "id-2"))
     broker = open_broker(world, place, opened)
@@ -497,7 +507,7 @@ def test_unreadable_kafka_header_blocks_no_other_message(world: KafkaWorld, plac
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
 def test_out_of_range_kafka_timestamp_blocks_no_other_message(
-    world: KafkaWorld, place: Place, opened: list[Broker]
+    world: KafkaWorld, place: QueueAddress, opened: list[Broker]
 ) -> None:
     """Such timestamps come from producers that use microseconds, for example."""
     timestamps = (1_790_000_000_000_000, 2**63 - 1, 253_402_300_800_000, 253_402_300_799_999, 1_790_000_000_000)
@@ -510,7 +520,9 @@ def test_out_of_range_kafka_timestamp_blocks_no_other_message(
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_kafka_partitioning_matches_the_java_producer(world: KafkaWorld, place: Place, opened: list[Broker]) -> None:
+def test_kafka_partitioning_matches_the_java_producer(
+    world: KafkaWorld, place: QueueAddress, opened: list[Broker]
+) -> None:
     """The hashes are from Kafka's own tests. The topic has four partitions."""
     hashes = {"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107}
     broker = open_broker(world, place, opened)
@@ -522,7 +534,7 @@ def test_kafka_partitioning_matches_the_java_producer(world: KafkaWorld, place: 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
 def test_kafka_null_values_stay_distinct_from_empty_values(
-    world: KafkaWorld, place: Place, opened: list[Broker]
+    world: KafkaWorld, place: QueueAddress, opened: list[Broker]
 ) -> None:
     """In a compacted topic, a null value deletes the key, but an empty body doesn't."""
     headers: Headers = (("none", None), ("empty", b""))
@@ -589,7 +601,7 @@ UNREADABLE: dict[str, tuple[bytes, bytes, list[tuple[str, Value]]]] = {
 @pytest.mark.parametrize("case", UNREADABLE)
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
 def test_unreadable_rabbitmq_properties_block_no_other_message(
-    world: RabbitWorld, place: Place, opened: list[Broker], case: str
+    world: RabbitWorld, place: QueueAddress, opened: list[Broker], case: str
 ) -> None:
     raw_properties, route, expected_headers = UNREADABLE[case]
     if case == "name in a table" and place.kind == "stream":
@@ -608,7 +620,7 @@ def test_unreadable_rabbitmq_properties_block_no_other_message(
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
 def test_rabbitmq_send_time_is_read_from_the_timestamp_property(
-    world: RabbitWorld, place: Place, opened: list[Broker]
+    world: RabbitWorld, place: QueueAddress, opened: list[Broker]
 ) -> None:
     timestamps = (1_790_000_000, 253_402_300_799, 253_402_300_800, 2**63 - 1, 0)
     for timestamp in timestamps:
@@ -630,7 +642,9 @@ def test_rabbitmq_send_time_is_read_from_the_timestamp_property(
 
 
 @pytest.mark.parametrize("world", ["redis-streams"], indirect=True)
-def test_body_without_fields_is_unsendable_to_a_field_stream(world: World, place: Place, opened: list[Broker]) -> None:
+def test_body_without_fields_is_unsendable_to_a_field_stream(
+    world: World, place: QueueAddress, opened: list[Broker]
+) -> None:
     broker = open_broker(world, replace(place, kind="*"), opened)
     for body in (b"no JSON", b"[1]", b"{}", HOSTILE):
         assert broker.send(OutgoingMessage(body)).sent == SendStatus.UNFIT
@@ -639,14 +653,14 @@ def test_body_without_fields_is_unsendable_to_a_field_stream(world: World, place
 
 def test_sqs_server_error_makes_the_send_outcome_unknown() -> None:
     with servers.run_failing_sqs(503) as url, pytest.raises(BrokerError):
-        connect("sqs", Place(url, "orders"))
+        connect("sqs", QueueAddress(url, "orders"))
     with servers.run_failing_sqs(503, after=1) as url:
-        assert connect("sqs", Place(url, "orders")).send(OutgoingMessage(b"{}")).sent == SendStatus.UNKNOWN
+        assert connect("sqs", QueueAddress(url, "orders")).send(OutgoingMessage(b"{}")).sent == SendStatus.UNKNOWN
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
 def test_messages_received_before_an_sqs_failure_are_returned(
-    world: SqsWorld, place: Place, opened: list[Broker]
+    world: SqsWorld, place: QueueAddress, opened: list[Broker]
 ) -> None:
     world.put(place, *build_messages(15))
     with servers.run_failing_sqs_proxy(place.url, "ReceiveMessage", after=1) as url:
@@ -659,7 +673,9 @@ def test_messages_received_before_an_sqs_failure_are_returned(
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_sqs_attributes_keep_their_types_when_resent(world: SqsWorld, place: Place, opened: list[Broker]) -> None:
+def test_sqs_attributes_keep_their_types_when_resent(
+    world: SqsWorld, place: QueueAddress, opened: list[Broker]
+) -> None:
     attributes = {
         "number": {"DataType": "Number", "StringValue": "01.50"},
         "price": {"DataType": "Number.eur", "StringValue": "2"},
@@ -682,7 +698,7 @@ def test_sending_to_a_missing_destination_is_refused(world: World, opened: list[
     try:
         broker = open_broker(world, world.build_missing_place(), opened)
         outcome = broker.send(message)
-    except NoSuchPlace:
+    except NoSuchQueue:
         return
     assert outcome.sent == SendStatus.REFUSED
     assert outcome.reason
@@ -690,7 +706,7 @@ def test_sending_to_a_missing_destination_is_refused(world: World, opened: list[
 
 @everywhere
 def test_missing_queue_error_names_the_queue(world: World, opened: list[Broker]) -> None:
-    with pytest.raises(NoSuchPlace, match=world.missing):
+    with pytest.raises(NoSuchQueue, match=world.missing):
         open_broker(world, world.build_missing_place(), opened).measure_depth()
 
 

@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from registry.brokers import BrokerError, ListedPlace, Place, delivery_limits
+from registry.brokers import BrokerError, ListedQueue, QueueAddress, delivery_limits
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.connecting import connections, places
 from registry.models import Event, Team
@@ -80,7 +80,7 @@ def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, brok
 @pytest.mark.parametrize("world", ["rabbitmq-quorum"], indirect=True)
 @pytest.mark.parametrize("kind", ["quorum", "classic"], ids=["as quorum", "taken for classic"])
 def test_no_look_delivers_from_a_queue_with_a_delivery_limit(world, broker, file_host, paul, kind):
-    place = world.declare(Place(world.url, generate_name(), "quorum"), **{"x-delivery-limit": 1})
+    place = world.declare(QueueAddress(world.url, generate_name(), "quorum"), **{"x-delivery-limit": 1})
     world.put(place, *[(b"{}", (), None, "")] * 3)
     source = add_source(broker, place, paul, kind)
     answers = {json.dumps(describe_quorum_queue(1)): "limit of 1", 401: "can't be read", "[]": "can't be read"}
@@ -116,7 +116,7 @@ def test_the_delivery_limit_comes_from_the_argument_the_policy_or_the_version(qu
 
 @pytest.mark.parametrize("world", ["rabbitmq-classic"], indirect=True)
 def test_a_look_does_not_delete_an_auto_delete_queue(world, broker, paul):
-    place = Place(world.url, generate_name(), "classic")
+    place = QueueAddress(world.url, generate_name(), "classic")
     with world.connection.channel() as channel:
         channel.queue_declare(place.name, durable=True, auto_delete=True)
     world.put(place, (b"{}", (), None, ""))
@@ -148,7 +148,7 @@ def test_rabbitmq_lists_queues_and_bindings_through_its_management_api(catalog, 
         [{"name": "orders", "type": "fanout"}]
     )
     file_host.files["/api/exchanges/%2F/orders/bindings/source"] = json.dumps([{"destination": "billing"}])
-    assert places.list_places(broker) == [ListedPlace("orders_error", "quorum", 3), ListedPlace("billing", "classic")]
+    assert places.list_places(broker) == [ListedQueue("orders_error", "quorum", 3), ListedQueue("billing", "classic")]
     assert connections.open_management(broker).list_receivers("orders", ["placed"]) == ["billing"]
     for answer, problem in ((401, "Check its name, password"), ("<html>", "not from RabbitMQ")):
         file_host.files[path] = answer
@@ -161,7 +161,7 @@ def test_the_management_api_may_have_its_own_address_and_a_prefix(catalog, file_
     settings["management_url"] = f"{file_host.url}/rabbit/"
     broker = connections.save(kind="rabbitmq", url="amqp://rabbit.example.test/eu%2Fprod", **settings)
     file_host.files["/rabbit/api/queues/eu%2Fprod?columns=name,type,messages"] = '[{"name": "a", "type": "quorum"}]'
-    assert places.list_places(broker) == [ListedPlace("a", "quorum")]
+    assert places.list_places(broker) == [ListedQueue("a", "quorum")]
     with pytest.raises(Invalid) as refusal:
         connections.save(kind="kafka", url="kafka://kafka.example.test:9092", **settings | {"slug": "other"})
     assert [problem.message for problem in refusal.value.problems] == ["is only for RabbitMQ"]

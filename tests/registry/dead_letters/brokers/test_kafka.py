@@ -11,7 +11,7 @@ import confluent_kafka.admin
 import pytest
 from confluent_kafka import Producer
 
-from registry.brokers import ELSEWHERE, Broker, OutgoingMessage, Place, SendStatus, connect, kafka
+from registry.brokers import ELSEWHERE, Broker, OutgoingMessage, QueueAddress, SendStatus, connect, kafka
 from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, wait_until
@@ -20,11 +20,13 @@ pytestmark = pytest.mark.brokers
 
 
 @pytest.fixture
-def place(urls: dict[object, str]) -> Place:
+def place(urls: dict[object, str]) -> QueueAddress:
     return KafkaWorld(urls[servers.run_mock_kafka]).place()
 
 
-def test_read_ends_when_the_last_offset_is_a_transaction_marker(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_read_ends_when_the_last_offset_is_a_transaction_marker(
+    place: QueueAddress, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(kafka, "QUIET_S", 3_600)  # a read that waits would reach the time limit of the test
     producer = Producer({"bootstrap.servers": place.url, "transactional.id": place.name})
     producer.init_transactions(10)
@@ -50,14 +52,14 @@ def test_reading_a_topic_needs_no_consumer_group_permission(itself: tuple[str, s
     requests.
     """
     server, guarded = itself
-    KafkaWorld(server).put(Place(server, "guarded"), (b"1", (), None, ""))
+    KafkaWorld(server).put(QueueAddress(server, "guarded"), (b"1", (), None, ""))
     admin: Any = confluent_kafka.admin
     client = admin.AdminClient({"bootstrap.servers": server, "log_level": 0})
     for operation in (admin.AclOperation.READ, admin.AclOperation.DESCRIBE):
         resource = (admin.ResourceType.TOPIC, "guarded", admin.ResourcePatternType.LITERAL)
         granted = admin.AclBinding(*resource, "User:reader", "*", operation, admin.AclPermissionType.ALLOW)
         [future.result(10) for future in client.create_acls([granted]).values()]
-    broker = connect("kafka", Place(guarded, "guarded"))
+    broker = connect("kafka", QueueAddress(guarded, "guarded"))
     assert [message.body for message in broker.peek("", 10).messages] == [b"1"]
     outcome = broker.send(OutgoingMessage(b"2"))
     assert outcome.sent == SendStatus.REFUSED, outcome
@@ -65,7 +67,7 @@ def test_reading_a_topic_needs_no_consumer_group_permission(itself: tuple[str, s
 
 
 def test_a_group_without_members_may_still_listen(itself: tuple[str, str]) -> None:
-    place = Place(itself[0], "assigned")
+    place = QueueAddress(itself[0], "assigned")
     KafkaWorld(place.url).put(place, (b"1", (), None, ""))
     consumer = confluent_kafka.Consumer({"bootstrap.servers": place.url, "group.id": "flink"})
     consumer.assign([confluent_kafka.TopicPartition(place.name, 0, 0)])
@@ -83,12 +85,12 @@ def has_one_message(broker: Broker) -> bool:
 
 def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[str, str]) -> None:
     server, _ = itself
-    KafkaWorld(server).put(Place(server, "orders"), (b"first", (("ce_id", "1"),), b"key", ""))
+    KafkaWorld(server).put(QueueAddress(server, "orders"), (b"first", (("ce_id", "1"),), b"key", ""))
     arguments = ("dlq.whole", "true", "dlq.empty", "false")
     program = servers.build_java_command(str(servers.KAFKA / "ShareGroup.java"), server, "orders", *arguments)
     subprocess.run(program, check=True, capture_output=True, timeout=100)
     for topic, body in (("dlq.whole", b"first"), ("dlq.empty", b"")):
-        broker = connect("kafka", Place(server, topic))
+        broker = connect("kafka", QueueAddress(server, topic))
         wait_until(partial(has_one_message, broker))
         [message] = broker.peek("", 10).messages
         broker.close()
@@ -98,7 +100,7 @@ def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[
         assert failure.attempts == 1
 
 
-def test_letter_without_a_copied_record_is_marked(place: Place) -> None:
+def test_letter_without_a_copied_record_is_marked(place: QueueAddress) -> None:
     headers = [("__dlq.errors.topic", b"orders"), ("__dlq.errors.offset", b"12")]
     KafkaWorld(place.url).put_values(place, (None, headers), (b"copied", headers), (None, []))
     broker = connect("kafka", place)

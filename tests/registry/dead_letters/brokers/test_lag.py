@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import Consumer, TopicPartition
 from nats.js.api import ConsumerConfig
 
-from registry.brokers import Broker, NoSuchPlace, Place, connect
+from registry.brokers import Broker, NoSuchQueue, QueueAddress, connect
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, NatsWorld, QuorumWorld, RedisStreamsWorld, World
 
@@ -20,13 +20,13 @@ pytestmark = pytest.mark.brokers
 GROUP = "payment-workers"
 
 
-def read_lag(world: World, place: Place, group: str = GROUP) -> int | None:
+def read_lag(world: World, place: QueueAddress, group: str = GROUP) -> int | None:
     with closing(connect(world.broker, place)) as broker:
         typed_broker: Broker = broker
         return typed_broker.measure_lag(group)
 
 
-def fill(world: World, place: Place) -> None:
+def fill(world: World, place: QueueAddress) -> None:
     world.put(place, *((b"{}", (), None, f"m-{number}") for number in range(5)))
 
 
@@ -49,7 +49,7 @@ def test_redis_lag_counts_unread_and_unacknowledged_messages(tmp_path: Path) -> 
         assert read_lag(world, place) == 5
         world.client.xack(place.name, GROUP, read[0][1][0][0])
         assert read_lag(world, place) == 4
-        with pytest.raises(NoSuchPlace):
+        with pytest.raises(NoSuchQueue):
             read_lag(world, world.build_missing_place())
 
 
@@ -70,7 +70,7 @@ def test_nats_lag_counts_unacknowledged_messages(nats_url: str) -> None:
 
         asyncio.run(consume())
         assert read_lag(world, place) == 3
-        with pytest.raises(NoSuchPlace):
+        with pytest.raises(NoSuchQueue):
             read_lag(world, world.build_missing_place())
 
 

@@ -13,9 +13,9 @@ from nats.js.api import ConsumerConfig, StreamConfig
 from registry.brokers import (
     ELSEWHERE,
     Broker,
-    NoSuchPlace,
+    NoSuchQueue,
     OutgoingMessage,
-    Place,
+    QueueAddress,
     SendStatus,
     Unreachable,
     connect,
@@ -38,18 +38,18 @@ def world(urls: dict[object, str]) -> NatsWorld:
 
 
 @pytest.fixture
-def place(world: NatsWorld) -> Place:
+def place(world: NatsWorld) -> QueueAddress:
     return world.place()
 
 
 @pytest.fixture
-def opened(place: Place) -> Iterator[Broker]:
+def opened(place: QueueAddress) -> Iterator[Broker]:
     broker = connect("nats", place)
     yield broker
     broker.close()
 
 
-def put_raw(place: Place, lines: bytes, body: bytes = b"{}") -> None:
+def put_raw(place: QueueAddress, lines: bytes, body: bytes = b"{}") -> None:
     """Publish a message with these raw headers, as clients in other languages may send them, and wait until the stream
     has it.
     """
@@ -69,7 +69,7 @@ def drop_nats_headers(headers: Any) -> list[Any]:
     return [header for header in headers if not header[0].startswith("nats:")]
 
 
-def test_headers_are_read_as_written(place: Place, opened: Broker) -> None:
+def test_headers_are_read_as_written(place: QueueAddress, opened: Broker) -> None:
     put_raw(
         place,
         "reason: Zeitüberschreitung — 時間切れ\r\nTwice:one\r\nTwice: two\r\nlink: http://a:1\r\nempty:\r\n"
@@ -90,7 +90,7 @@ def test_headers_are_read_as_written(place: Place, opened: Broker) -> None:
     assert dict(message.headers)["nats:subject"] == place.name
 
 
-def test_headers_are_sent_again_as_they_were_found(world: NatsWorld, place: Place, opened: Broker) -> None:
+def test_headers_are_sent_again_as_they_were_found(world: NatsWorld, place: QueueAddress, opened: Broker) -> None:
     put_raw(place, "reason: Größe\r\ntwice: one\r\ntwice: two".encode())
     [message] = opened.peek("", 5).messages
     assert opened.send(OutgoingMessage(message.body, message.headers)).sent == SendStatus.CONFIRMED
@@ -98,12 +98,12 @@ def test_headers_are_sent_again_as_they_were_found(world: NatsWorld, place: Plac
     assert again.headers == message.headers
 
 
-def test_binary_header_makes_a_message_unsendable(place: Place, opened: Broker) -> None:
+def test_binary_header_makes_a_message_unsendable(place: QueueAddress, opened: Broker) -> None:
     outcome = opened.send(OutgoingMessage(b"{}", (("latin", b"Gr\xf6\xdfe"),)))
     assert (outcome.sent, "latin" in outcome.reason) == (SendStatus.UNFIT, True)
 
 
-def test_duplicate_detection_handles_headers_with_umlauts(place: Place, opened: Broker) -> None:
+def test_duplicate_detection_handles_headers_with_umlauts(place: QueueAddress, opened: Broker) -> None:
     first, again, other = (
         OutgoingMessage(b"{}", (("x-registry-attempt", attempt), ("reason", reason), ("reason", "x")), None, "id-1")
         for attempt, reason in (("1", "Größe"), ("2", "Größe"), ("3", "Grösse"))
@@ -114,7 +114,7 @@ def test_duplicate_detection_handles_headers_with_umlauts(place: Place, opened: 
 
 
 def test_umlaut_in_a_header_does_not_block_collection(
-    world: NatsWorld, place: Place, approved: Integration, ops: Person
+    world: NatsWorld, place: QueueAddress, approved: Integration, ops: Person
 ) -> None:
     world.put(place, (b"1", (("reason", "Zeitüberschreitung"),), None, "1"), (b"2", (), None, "2"))
     broker = letters.create_broker(Environment.objects.get(slug="production"), kind="nats", url=world.url)
@@ -146,7 +146,7 @@ def run_failing_consumer(world: NatsWorld, stream: str, *, terminates: bool) -> 
 def test_abandoned_message_is_read_through_its_advisory(world: NatsWorld, terminates: bool) -> None:
     orders = world.place()
     event = "MSG_TERMINATED" if terminates else "MAX_DELIVERIES"
-    advisories = Place(world.url, f"{orders.name}-dead")
+    advisories = QueueAddress(world.url, f"{orders.name}-dead")
     subject = f"$JS.EVENT.ADVISORY.CONSUMER.{event}.{orders.name}.*"
     world.query(lambda js: js.add_stream(StreamConfig(name=advisories.name, subjects=[subject])))
     world.put(orders, (b"kept", (("order", "1"),), None, "id-1"), (b"deleted", (), None, "id-2"))
@@ -168,7 +168,7 @@ def test_abandoned_message_is_read_through_its_advisory(world: NatsWorld, termin
     assert ELSEWHERE in dict(removed.headers)
 
 
-def test_delete_marker_is_not_read_as_a_letter(place: Place, opened: Broker) -> None:
+def test_delete_marker_is_not_read_as_a_letter(place: QueueAddress, opened: Broker) -> None:
     put_raw(place, b"Nats-Marker-Reason: MaxAge", b"")
     put_raw(place, b"order: 1", b"{}")
     put_raw(place, b"Nats-Marker-Reason: MaxAge", b"")
@@ -187,7 +187,7 @@ def test_stream_is_found_by_its_jetstream_domain(tmp_path: Path) -> None:
             assert broker.measure_depth().messages == messages
             broker.close()
         other = connect("nats", replace(place, url=f"{url}?domain=leaf"))
-        with pytest.raises(NoSuchPlace):
+        with pytest.raises(NoSuchQueue):
             other.measure_depth()
         other.close()
 
@@ -195,14 +195,14 @@ def test_stream_is_found_by_its_jetstream_domain(tmp_path: Path) -> None:
 def test_dotted_name_must_be_the_only_subject_of_a_stream(world: NatsWorld) -> None:
     world.query(lambda js: js.add_stream(StreamConfig(name="ALONE", subjects=["alone.dead"])))
     world.query(lambda js: js.add_stream(StreamConfig(name="SHARED", subjects=["shared.>"])))
-    place = Place(world.url, "alone.dead")
+    place = QueueAddress(world.url, "alone.dead")
     world.put(place, (b"{}", (), None, "evt-1"))
     with closing(nats.JetStream(place)) as broker:
         assert [message.message_id for message in broker.peek("", 10).messages] == ["evt-1"]
     for subject, expected_name in (("shared.dead", "SHARED"), ("missing.dead", "missing")):
         with (
-            closing(connect("nats", Place(world.url, subject))) as other,
-            pytest.raises(NoSuchPlace, match=expected_name),
+            closing(connect("nats", QueueAddress(world.url, subject))) as other,
+            pytest.raises(NoSuchQueue, match=expected_name),
         ):
             other.measure_depth()
 
@@ -212,7 +212,7 @@ def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.Monke
     settings.write_text("authorization { users: [{user: u, password: p, permissions: {publish: other}}] }\n")
     with (
         servers.run_nats(tmp_path, "-c", str(settings)) as url,
-        closing(connect("nats", Place(url.replace("//", "//u:p@"), "dead"))) as broker,
+        closing(connect("nats", QueueAddress(url.replace("//", "//u:p@"), "dead"))) as broker,
     ):
         monkeypatch.setattr(nats, "TIMEOUT_S", 1)
         with pytest.raises(Unreachable, match=r"(?i)stream\.info\.dead"):
@@ -222,6 +222,6 @@ def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.Monke
 def test_an_error_names_nats_once() -> None:
     with socket.socket() as closed_port:
         closed_port.bind(("127.0.0.1", 0))
-        place = Place(f"nats://127.0.0.1:{closed_port.getsockname()[1]}", "dead")
+        place = QueueAddress(f"nats://127.0.0.1:{closed_port.getsockname()[1]}", "dead")
         with pytest.raises(Unreachable, match=r"^NATS is not responding: (?!nats)"):
             connect("nats", place).measure_depth()

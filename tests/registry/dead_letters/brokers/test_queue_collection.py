@@ -13,7 +13,7 @@ import pytest
 from django.db import OperationalError, connection
 from django.utils import timezone
 
-from registry.brokers import BrokerError, Place
+from registry.brokers import BrokerError, QueueAddress
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import payloads
@@ -57,14 +57,14 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[servers.RabbitM
         rabbitmq.stop()
 
 
-SourceFactory = Callable[[World], tuple[DeadLetterSource, Place]]
+SourceFactory = Callable[[World], tuple[DeadLetterSource, QueueAddress]]
 
 
 @pytest.fixture
 def create_source(approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch) -> SourceFactory:
     """`custody(world)` returns a source that consumes from a new queue, and the queue."""
 
-    def create_source(world: World) -> tuple[DeadLetterSource, Place]:
+    def create_source(world: World) -> tuple[DeadLetterSource, QueueAddress]:
         place, (scheme, _, rest) = world.place(), world.url.partition("://")
         login, _, host = rest.rpartition("@")
         monkeypatch.setenv("BROKER_TESTS", login)
@@ -112,7 +112,7 @@ def collect_rest(source: DeadLetterSource) -> int:
     return DeadLetter.objects.filter(source=source).count()
 
 
-def is_settled(world: World, place: Place, source: DeadLetterSource) -> bool:
+def is_settled(world: World, place: QueueAddress, source: DeadLetterSource) -> bool:
     """Return whether no message can be redelivered any more. This is known once a later message was collected."""
     world.put(place, (b"last", (), None, "id-last"))
     collect_rest(source)
@@ -166,11 +166,11 @@ def test_identical_dead_lettered_quorum_messages_are_stored_once(
     assert is_settled(quorum, place, source)
 
 
-def put_dead_lettered(quorum: QuorumWorld, place: Place, count: int, *, expired: bool) -> None:
+def put_dead_lettered(quorum: QuorumWorld, place: QueueAddress, count: int, *, expired: bool) -> None:
     """Put identical messages into this queue that failed in another quorum queue."""
     depth_before = quorum.state(place)
     dead_letter_args = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": place.name}
-    before = quorum.declare(Place(quorum.url, f"{place.name}.{expired}", "quorum"), **dead_letter_args)
+    before = quorum.declare(QueueAddress(quorum.url, f"{place.name}.{expired}", "quorum"), **dead_letter_args)
     with quorum.connection.channel() as channel:
         for _ in range(count):
             channel.basic_publish("", before.name, TWIN[0], pika.BasicProperties(expiration="1" if expired else None))

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from registry.brokers import BrokerBusy, BrokerError, NoSuchPlace, OutgoingMessage, Place, SendStatus, connect
+from registry.brokers import BrokerBusy, BrokerError, NoSuchQueue, OutgoingMessage, QueueAddress, SendStatus, connect
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
@@ -42,14 +42,14 @@ def test_stream_on_another_node_reports_that_node(nodes: list[redis.Redis]) -> N
     owner_address, other_address = (f"127.0.0.1:{node.connection_pool.connection_kwargs['port']}" for node in nodes)
     # The slot of this name is on the first node.
     nodes[0].xadd("orders.dead", {"body": "1"})
-    broker = connect("redis-streams", Place(f"redis://{owner_address}/0", "orders.dead"))
+    broker = connect("redis-streams", QueueAddress(f"redis://{owner_address}/0", "orders.dead"))
     assert broker.measure_depth().messages == 1
     broker.close()
-    other = connect("redis-streams", Place(f"redis://{other_address}/0", "orders.dead"))
+    other = connect("redis-streams", QueueAddress(f"redis://{other_address}/0", "orders.dead"))
     for operation in (other.measure_depth, lambda: other.peek("", 1)):
         with pytest.raises(BrokerError, match=owner_address) as raised:
             operation()
-        assert not isinstance(raised.value, NoSuchPlace)
+        assert not isinstance(raised.value, NoSuchQueue)
     outcome = other.send(OutgoingMessage(b"2"))
     assert (outcome.sent, owner_address in outcome.reason) == (SendStatus.REFUSED, True)
     other.close()
@@ -62,7 +62,7 @@ def test_redis_that_takes_no_writes_causes_a_wait(nodes, command, monkeypatch) -
     monkeypatch.setattr("registry.brokers.redis_streams.TIMEOUT_S", 1)
     nodes[0].xadd("orders.dead", {"body": "1"})
     port = nodes[0].connection_pool.connection_kwargs["port"]
-    broker = connect("redis-streams", Place(f"redis://127.0.0.1:{port}/0", "orders.dead"))
+    broker = connect("redis-streams", QueueAddress(f"redis://127.0.0.1:{port}/0", "orders.dead"))
     broker.check_accepting()
     nodes[0].execute_command(*command.split())
     with pytest.raises(BrokerBusy):

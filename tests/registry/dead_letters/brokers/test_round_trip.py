@@ -16,7 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 from nats.js.api import StreamConfig
 
-from registry.brokers import BrokerMessage, Place
+from registry.brokers import BrokerMessage, QueueAddress
 from registry.dead_letters import actions
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs
@@ -293,7 +293,7 @@ def send_through_sqs(registry: Registry, dice: random.Random, fixture: Callable[
     job = registry.redrive(registry.add_source("sqs", world.url, dead.name, mode="consume"), COUNT)
     assert [count for text, count in list_differences(job).items() if "x-registry-attempt" in text] == [2]
     arrivals = []
-    for message in world.receive_all(Place(world.url, registry.topic)):
+    for message in world.receive_all(QueueAddress(world.url, registry.topic)):
         received: Any = message["MessageAttributes"]
         original_attributes = json.dumps(
             {name: received[name] for name in received if not is_added(name)}, sort_keys=True, default=repr
@@ -443,7 +443,7 @@ def test_sqs_message_with_a_single_free_attribute_is_recognized_again(registry: 
     world.put(dead, (b"order", tuple((name, "x") for name in NAMES[:9]), None, ""))
     source = registry.add_source("sqs", world.url, dead.name, mode="consume")
     registry.redrive(source, 1)
-    [message] = world.receive_all(Place(world.url, registry.topic))
+    [message] = world.receive_all(QueueAddress(world.url, registry.topic))
     attributes = message["MessageAttributes"]
     world.client.send_message(
         QueueUrl=world.get_queue_url(dead), MessageBody=message["Body"], MessageAttributes=attributes
@@ -504,5 +504,5 @@ def test_a_reopened_message_is_not_dropped_as_a_duplicate(registry: Registry, ur
     registry.redrive(source, 1)
     actions.reopen(source, [source.letters.get().pk], reason="It never arrived", by=registry.oncall)
     registry.redrive(source, 1)
-    arrivals = world.receive_all(Place(world.url, registry.topic))
+    arrivals = world.receive_all(QueueAddress(world.url, registry.topic))
     assert [message["Attributes"]["MessageGroupId"] for message in arrivals] == ["g", "g"]

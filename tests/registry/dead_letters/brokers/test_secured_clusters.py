@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, urlsplit
 import pika
 import pytest
 
-from registry.brokers import OutgoingMessage, Place, SendStatus
+from registry.brokers import OutgoingMessage, QueueAddress, SendStatus
 from registry.brokers.kafka_login import sign_msk_token
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
@@ -116,7 +116,7 @@ def kafka(tmp_path_factory: pytest.TempPathFactory, files: Files) -> Iterator[di
     ports = {"tls": find_free_port(), "oauth": find_free_port()}
     extra_settings = KAFKA_SETTINGS.format(files=files, **ports)
     with servers.run_real_kafka(tmp_path_factory.mktemp("kafka"), extra_settings) as (plain, guarded):
-        KafkaWorld(plain).put(Place(plain, "orders"), (b"1", (), None, ""))
+        KafkaWorld(plain).put(QueueAddress(plain, "orders"), (b"1", (), None, ""))
         yield {"plain": plain, "guarded": guarded} | {name: f"{HOST}:{port}" for name, port in ports.items()}
 
 

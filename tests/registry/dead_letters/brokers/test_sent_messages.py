@@ -12,7 +12,15 @@ import pytest
 from botocore.stub import Stubber
 from confluent_kafka import Consumer, TopicPartition
 
-from registry.brokers import Broker, BrokerBusy, OutgoingMessage, Place, SendStatus, UnsupportedOperation, connect
+from registry.brokers import (
+    Broker,
+    BrokerBusy,
+    OutgoingMessage,
+    QueueAddress,
+    SendStatus,
+    UnsupportedOperation,
+    connect,
+)
 from registry.brokers.base import LogBroker
 from registry.brokers.receipts import Evidence, SentMessage
 from registry.brokers.sqs import SQS
@@ -87,7 +95,7 @@ def kafka_url(urls: Urls) -> str:
 
 def test_kafka_record_is_read_when_the_group_has_committed_it(kafka_url: str) -> None:
     with closing(KafkaWorld(kafka_url)) as world:
-        place = Place(kafka_url, "sent")
+        place = QueueAddress(kafka_url, "sent")
         world.put(place, (b"0", (), b"order-1", ""))
         with (
             closing(connect(world.broker, place)) as client,
@@ -164,7 +172,7 @@ def test_throttled_sqs_causes_a_wait(urls: Urls, code: str) -> None:
 @pytest.mark.long("brokers")
 def test_kafka_quota_causes_a_wait(tmp_path) -> None:
     with servers.run_real_kafka(tmp_path) as (url, _), closing(KafkaWorld(url)) as world:
-        world.put(place := Place(url, "throttled"), (b"0", (), None, ""))
+        world.put(place := QueueAddress(url, "throttled"), (b"0", (), None, ""))
         command = servers.build_java_command(str(servers.KAFKA / "Quota.java"), url)
         subprocess.run(command, check=True, timeout=60)
         with closing(connect("kafka", place)) as client:

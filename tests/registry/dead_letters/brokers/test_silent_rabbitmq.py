@@ -7,7 +7,7 @@ from contextlib import closing, suppress
 
 import pytest
 
-from registry.brokers import Place, Unreachable, connect, rabbitmq
+from registry.brokers import QueueAddress, Unreachable, connect, rabbitmq
 from tests.registry.dead_letters.brokers import lines, servers, worlds
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
@@ -37,7 +37,7 @@ def test_half_an_answer_times_out(urls, monkeypatch):
         queue = world.place().name
     with (
         closing(StallingProxy(world.url, queue.encode(), answers=0, cuts=False)) as proxy,
-        closing(connect("rabbitmq", Place(proxy.url, queue, "classic"))) as client,
+        closing(connect("rabbitmq", QueueAddress(proxy.url, queue, "classic"))) as client,
         pytest.raises(Unreachable, match="timed out"),
         client.take(10),
     ):

@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from registry.brokers import BrokerError, NoSuchPlace, Place, Unreachable, connect
+from registry.brokers import BrokerError, NoSuchQueue, QueueAddress, Unreachable, connect
 from registry.dead_letters.connecting import connections
 from registry.models import Environment, Integration
 from tests import letters
@@ -192,7 +192,7 @@ def test_redis_client_does_not_follow_a_move_to_another_host(
     broker = letters.create_broker(
         production, url=f"redis://127.0.0.1:{server.port}/0", credentials="env:BROKER_VALKEY"
     )
-    with pytest.raises(NoSuchPlace), connections.open(broker, "orders") as client:
+    with pytest.raises(NoSuchQueue), connections.open(broker, "orders") as client:
         client.measure_depth()
     is_followed = server.is_followed()
     server.close()
@@ -220,7 +220,7 @@ def ours(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 def test_sqs_never_uses_the_machine_credentials(ours: None, login: str) -> None:
     with servers.run_recording_sqs() as (url, heard):
         with pytest.raises(Unreachable, match="needs an access key and its secret"):
-            connect("sqs", Place(url.replace("://", f"://{login}"), "orders"))
+            connect("sqs", QueueAddress(url.replace("://", f"://{login}"), "orders"))
         assert heard == []
 
 
@@ -228,7 +228,7 @@ def test_sqs_ignores_proxy_and_region_settings_of_the_machine(ours: None, monkey
     with servers.run_recording_sqs() as (url, heard), servers.run_recording_sqs() as (proxy, elsewhere):
         for variable in ("HTTP_PROXY", "http_proxy", "AWS_EC2_METADATA_SERVICE_ENDPOINT"):
             monkeypatch.setenv(variable, proxy)
-        connect("sqs", Place(url.replace("://", "://key:secret@"), "orders")).close()
+        connect("sqs", QueueAddress(url.replace("://", "://key:secret@"), "orders")).close()
         [authorization] = heard
         assert authorization.startswith("AWS4-HMAC-SHA256 Credential=key/")
         assert "/us-east-1/sqs/" in authorization

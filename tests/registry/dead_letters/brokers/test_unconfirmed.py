@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from registry.brokers import OutgoingMessage, Place, QueueBusy, SendStatus, Unreachable, connect, nats, rabbitmq
+from registry.brokers import OutgoingMessage, QueueAddress, QueueBusy, SendStatus, Unreachable, connect, nats, rabbitmq
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.lines import run_failing_proxy
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World
@@ -70,7 +70,7 @@ class FakeQueue:
 
 
 def make_lease(*counts: tuple[int, int]) -> "rabbitmq._Lease":
-    return rabbitmq._Lease(FakeQueue(list(counts)), Place("", "orders", "quorum"), recounts=False)
+    return rabbitmq._Lease(FakeQueue(list(counts)), QueueAddress("", "orders", "quorum"), recounts=False)
 
 
 @pytest.fixture

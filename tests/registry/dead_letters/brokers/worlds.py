@@ -20,7 +20,7 @@ import redis
 from confluent_kafka import Consumer, Producer, TopicPartition
 from nats.js.api import StreamConfig
 
-from registry.brokers import Headers, OutgoingMessage, Place, to_text
+from registry.brokers import Headers, OutgoingMessage, QueueAddress, to_text
 from tests.registry.dead_letters.brokers.servers import MAX_BYTES
 
 Message = tuple[bytes, Headers, bytes | None, str]
@@ -51,42 +51,42 @@ class World:
     def __init__(self, url: str) -> None:
         self.url = url
 
-    def place(self) -> Place:
+    def place(self) -> QueueAddress:
         """Create an empty queue, topic or stream."""
         raise NotImplementedError
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         raise NotImplementedError
 
-    def put_bare(self, place: Place, body: bytes) -> None:
+    def put_bare(self, place: QueueAddress, body: bytes) -> None:
         """Send a message without headers, not even an empty header table."""
         self.put(place, (body, (), None, ""))
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         """Return everything that would show that a message was read."""
         raise NotImplementedError
 
-    def read_deliveries(self, place: Place) -> Any:
+    def read_deliveries(self, place: QueueAddress) -> Any:
         """Consume all messages, and return what the queue reports about earlier deliveries."""
         raise NotImplementedError
 
-    def drop_first(self, place: Place, count: int) -> None:
+    def drop_first(self, place: QueueAddress, count: int) -> None:
         """Delete the first messages, as the broker's retention would."""
         raise NotImplementedError
 
-    def create_small_log(self) -> Place:
+    def create_small_log(self) -> QueueAddress:
         """Create an empty log with a small size limit."""
         return self.place()
 
-    def overflow(self, place: Place) -> None:
+    def overflow(self, place: QueueAddress) -> None:
         """Fill a small log until it drops its first messages."""
         raise NotImplementedError
 
-    def create_numbered_log(self) -> Place:
+    def create_numbered_log(self) -> QueueAddress:
         """Create an empty log in which a message's position shows how many messages precede it."""
         return self.place()
 
-    def recreate(self, place: Place) -> Place:
+    def recreate(self, place: QueueAddress) -> QueueAddress:
         """Replace a log by another, empty one with the same name."""
         raise NotImplementedError
 
@@ -97,11 +97,11 @@ class World:
     def close(self) -> None:
         """Close the connections of this client."""
 
-    def build_missing_place(self) -> Place:
-        return Place(self.url, self.missing)
+    def build_missing_place(self) -> QueueAddress:
+        return QueueAddress(self.url, self.missing)
 
-    def build_unreachable_place(self) -> Place:
-        return Place(self.url.replace(self.url.rpartition(":")[2].split("/")[0].split("?")[0], "1"), "x")
+    def build_unreachable_place(self) -> QueueAddress:
+        return QueueAddress(self.url.replace(self.url.rpartition(":")[2].split("/")[0].split("?")[0], "1"), "x")
 
 
 def generate_name() -> str:
@@ -117,42 +117,42 @@ class RedisStreamsWorld(World):
         self.client = redis.Redis.from_url(url)
         self.numbers: dict[str, Iterator[int]] = {}
 
-    def create_numbered_log(self) -> Place:
+    def create_numbered_log(self) -> QueueAddress:
         place = self.place()
         self.numbers[place.name] = itertools.count(1)
         return place
 
-    def recreate(self, place: Place) -> Place:
+    def recreate(self, place: QueueAddress) -> QueueAddress:
         self.client.delete(place.name)
         self.client.xgroup_create(place.name, "somebody", mkstream=True)
         self.numbers[place.name] = itertools.count(1)
         return place
 
-    def place(self) -> Place:
-        place = Place(self.url, generate_name())
+    def place(self) -> QueueAddress:
+        place = QueueAddress(self.url, generate_name())
         self.client.xgroup_create(place.name, "somebody", mkstream=True)
         return place
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         for body, headers, _, message_id in messages:
             fields: Any = {"body": body, **{header: to_text(value) for header, value in headers}}
             fields |= {"message-id": message_id} if message_id else {}
             numbers = self.numbers.get(place.name)
             self.client.xadd(place.name, fields, f"{next(numbers)}-0" if numbers else "*")
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         stream_info = (self.client.xinfo_stream(place.name, full=True), self.client.xinfo_groups(place.name))
         return (stream_info, self.client.xrange(place.name))
 
-    def drop_first(self, place: Place, count: int) -> None:
+    def drop_first(self, place: QueueAddress, count: int) -> None:
         length: Any = self.client.xlen(place.name)
         self.client.xtrim(place.name, maxlen=length - count, approximate=False)
 
     def close(self) -> None:
         self.client.close()
 
-    def build_unreachable_place(self) -> Place:
-        return Place("redis://127.0.0.1:1/0", "x")
+    def build_unreachable_place(self) -> QueueAddress:
+        return QueueAddress("redis://127.0.0.1:1/0", "x")
 
 
 class RawProperties(pika.BasicProperties):  # type: ignore[misc]
@@ -189,37 +189,37 @@ class RabbitWorld(World):
         super().__init__(url)
         self.connection = pika.BlockingConnection(pika.URLParameters(url + "?heartbeat=0"))
 
-    def place(self) -> Place:
-        return self.declare(Place(self.url, generate_name(), self.kind))
+    def place(self) -> QueueAddress:
+        return self.declare(QueueAddress(self.url, generate_name(), self.kind))
 
-    def declare(self, place: Place, **more: Any) -> Place:
+    def declare(self, place: QueueAddress, **more: Any) -> QueueAddress:
         arguments = {"x-queue-type": self.kind, **self.arguments, **more}
         with self.connection.channel() as channel:
             channel.queue_declare(place.name, durable=True, arguments=arguments)
         return place
 
-    def recreate(self, place: Place) -> Place:
+    def recreate(self, place: QueueAddress) -> QueueAddress:
         self.remove(place)
         return self.declare(place)
 
-    def create_bounded_queue(self, *, limit: int, overflow: str, dead: str = "") -> Place:
+    def create_bounded_queue(self, *, limit: int, overflow: str, dead: str = "") -> QueueAddress:
         """Create a classic queue with an exact limit of messages. Dropped messages go to `dead`."""
-        place = Place(self.url, generate_name(), "classic")
+        place = QueueAddress(self.url, generate_name(), "classic")
         arguments: dict[str, Any] = {"x-max-length": limit, "x-overflow": overflow}
         arguments |= {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead} if dead else {}
         with self.connection.channel() as channel:
             channel.queue_declare(place.name, durable=True, arguments=arguments)
         return place
 
-    def empty(self, place: Place) -> None:
+    def empty(self, place: QueueAddress) -> None:
         with self.connection.channel() as channel:
             channel.queue_purge(place.name)
 
-    def remove(self, place: Place) -> None:
+    def remove(self, place: QueueAddress) -> None:
         with self.connection.channel() as channel:
             channel.queue_delete(place.name)
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         with self.connection.channel() as channel:
             channel.confirm_delivery()
             for body, headers, _, message_id in messages:
@@ -227,12 +227,12 @@ class RabbitWorld(World):
                 properties = pika.BasicProperties(message_id=message_id or None, headers=header_table, delivery_mode=2)
                 channel.basic_publish("", place.name, body, properties)
 
-    def put_bare(self, place: Place, body: bytes) -> None:
+    def put_bare(self, place: QueueAddress, body: bytes) -> None:
         with self.connection.channel() as channel:
             channel.confirm_delivery()
             channel.basic_publish("", place.name, body)
 
-    def put_raw(self, place: Place, body: bytes, properties: bytes, route: bytes = b"") -> None:
+    def put_raw(self, place: QueueAddress, body: bytes, properties: bytes, route: bytes = b"") -> None:
         """Send a message with encoded AMQP properties. With `route`, it is sent with this routing key to all bound
         queues.
         """
@@ -246,18 +246,18 @@ class RabbitWorld(World):
     def close(self) -> None:
         self.connection.close()
 
-    def build_missing_place(self) -> Place:
-        return Place(self.url, self.missing, self.kind)
+    def build_missing_place(self) -> QueueAddress:
+        return QueueAddress(self.url, self.missing, self.kind)
 
 
 class QuorumWorld(RabbitWorld):
     kind, is_log = "quorum", False
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         with self.connection.channel() as channel:
             return channel.queue_declare(place.name, passive=True).method.message_count
 
-    def read_deliveries(self, place: Place) -> Any:
+    def read_deliveries(self, place: QueueAddress) -> Any:
         with self.connection.channel() as channel:
             deliveries = set()
             for method, properties, _ in channel.consume(place.name, auto_ack=True, inactivity_timeout=1):
@@ -275,14 +275,14 @@ class StreamWorld(RabbitWorld):
     kind = "stream"
     stride = 20
 
-    def create_small_log(self) -> Place:
+    def create_small_log(self) -> QueueAddress:
         small: dict[str, Any] = {"x-max-length-bytes": 2_000_000, "x-stream-max-segment-size-bytes": 500_000}
-        return self.declare(Place(self.url, generate_name(), self.kind), **small)
+        return self.declare(QueueAddress(self.url, generate_name(), self.kind), **small)
 
-    def overflow(self, place: Place) -> None:
+    def overflow(self, place: QueueAddress) -> None:
         self.put(place, *[(b"x" * 200_000, (), None, "")] * 20)
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         """Return all messages. A stream doesn't record its readers."""
         with self.connection.channel() as channel:
             channel.basic_qos(prefetch_count=500)
@@ -322,12 +322,12 @@ class NatsWorld(World):
 
         return asyncio.run(run_connected())
 
-    def place(self) -> Place:
+    def place(self) -> QueueAddress:
         stream = generate_name().replace(".", "-")
         self.query(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], duplicate_window=2)))
-        return Place(self.url, stream)
+        return QueueAddress(self.url, stream)
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         async def publish_all(js: Any) -> None:
             for body, headers, _, message_id in messages:
                 text_headers = {header: to_text(value) for header, value in headers}
@@ -336,7 +336,7 @@ class NatsWorld(World):
 
         self.query(publish_all)
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         async def read_stream(js: Any) -> Any:
             info, readers = await js.stream_info(place.name), await js.consumers_info(place.name)
             first, last = info.state.first_seq, info.state.last_seq
@@ -346,22 +346,22 @@ class NatsWorld(World):
 
         return self.query(read_stream)
 
-    def drop_first(self, place: Place, count: int) -> None:
+    def drop_first(self, place: QueueAddress, count: int) -> None:
         async def drop(js: Any) -> None:
             first = (await js.stream_info(place.name)).state.first_seq
             await js.purge_stream(place.name, seq=first + count)
 
         self.query(drop)
 
-    def create_small_log(self) -> Place:
+    def create_small_log(self) -> QueueAddress:
         stream = generate_name().replace(".", "-")
         self.query(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], max_msgs=10)))
-        return Place(self.url, stream)
+        return QueueAddress(self.url, stream)
 
-    def overflow(self, place: Place) -> None:
+    def overflow(self, place: QueueAddress) -> None:
         self.put(place, *[(b"x", (), None, "")] * 20)
 
-    def recreate(self, place: Place) -> Place:
+    def recreate(self, place: QueueAddress) -> QueueAddress:
         self.query(lambda js: js.delete_stream(place.name))
         self.query(lambda js: js.add_stream(StreamConfig(name=place.name, subjects=[place.name], duplicate_window=2)))
         return place
@@ -374,25 +374,25 @@ class KafkaWorld(World):
         super().__init__(url)
         self.others: list[Consumer] = []
 
-    def place(self) -> Place:
-        return self.create_topic(Place(self.url, generate_name()))
+    def place(self) -> QueueAddress:
+        return self.create_topic(QueueAddress(self.url, generate_name()))
 
-    def create_topic(self, place: Place) -> Place:
+    def create_topic(self, place: QueueAddress) -> QueueAddress:
         # The mock cluster creates each requested topic, with four partitions.
         Producer({"bootstrap.servers": place.url}).list_topics(place.name, timeout=10)
         return place
 
-    def recreate(self, place: Place) -> Place:
+    def recreate(self, place: QueueAddress) -> QueueAddress:
         """Use another cluster, because the mock can't delete topics."""
         config: Any = {"bootstrap.servers": "unused", "group.id": "mock", "test.mock.num.brokers": 1, "log_level": 0}
         self.others.append(Consumer(config))
         [broker] = self.others[-1].list_topics(timeout=10).brokers.values()
-        return self.create_topic(Place(f"{broker.host}:{broker.port}", place.name))
+        return self.create_topic(QueueAddress(f"{broker.host}:{broker.port}", place.name))
 
     def to_legacy_cursor(self, cursor: str) -> str:
         return json.dumps({partition: ended[0] for partition, ended in json.loads(cursor).items()})
 
-    def overflow(self, place: Place) -> None:
+    def overflow(self, place: QueueAddress) -> None:
         """The mock cluster keeps five megabytes per partition."""
         for _ in range(6):
             self.put(place, (b"x" * 900_000, (), None, ""))
@@ -401,7 +401,7 @@ class KafkaWorld(World):
         for consumer in self.others:
             consumer.close()
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         producer = Producer({"bootstrap.servers": place.url})
         for body, headers, key, message_id in messages:
             encoded_headers: Any = [(header, to_text(value).encode()) for header, value in headers]
@@ -409,20 +409,20 @@ class KafkaWorld(World):
             producer.produce(place.name, body, key, headers=encoded_headers, partition=0 if key is None else -1)
         assert producer.flush(20) == 0
 
-    def put_at(self, place: Place, body: bytes, milliseconds: int) -> None:
+    def put_at(self, place: QueueAddress, body: bytes, milliseconds: int) -> None:
         """Send a message with this timestamp."""
         producer = Producer({"bootstrap.servers": place.url})
         producer.produce(place.name, body, partition=0, timestamp=milliseconds)
         assert producer.flush(20) == 0
 
-    def put_values(self, place: Place, *values: tuple[bytes | None, Any]) -> None:
+    def put_values(self, place: QueueAddress, *values: tuple[bytes | None, Any]) -> None:
         """Send these values, which may be null, with their headers."""
         producer = Producer({"bootstrap.servers": place.url})
         for value, headers in values:
             producer.produce(place.name, value, b"key", headers=list(headers), partition=0)
         assert producer.flush(20) == 0
 
-    def values(self, place: Place) -> list[tuple[bytes | None, Any]]:
+    def values(self, place: QueueAddress) -> list[tuple[bytes | None, Any]]:
         """Return all values and headers, as Kafka's own client reads them."""
         consumer = Consumer({"bootstrap.servers": place.url, "group.id": "tests"})
         places = [TopicPartition(place.name, number, 0) for number in range(4)]
@@ -432,7 +432,7 @@ class KafkaWorld(World):
         consumer.close()
         return [(record.value(), record.headers()) for record in records]
 
-    def put_unreadable(self, place: Place) -> None:
+    def put_unreadable(self, place: QueueAddress) -> None:
         """Send a header whose name isn't valid UTF-8. Python's client can't do this, but its C library can."""
         [library] = (Path(confluent_kafka.__file__).parents[1] / "confluent_kafka.libs").glob("librdkafka*.so*")
         kafka = ctypes.CDLL(str(library))
@@ -451,7 +451,7 @@ class KafkaWorld(World):
         assert kafka.rd_kafka_flush(producer, 10_000) == 0
         kafka.rd_kafka_destroy(producer)
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         consumer = Consumer({"bootstrap.servers": self.url, "group.id": "integration-registry"})
         places = [TopicPartition(place.name, number) for number in range(4)]
         bounds = [consumer.get_watermark_offsets(partition, timeout=10) for partition in places]
@@ -486,17 +486,17 @@ class SqsWorld(World):
             aws_secret_access_key="tests",
         )
 
-    def place(self) -> Place:
-        place = Place(self.url, generate_name().replace(".", "-"))
+    def place(self) -> QueueAddress:
+        place = QueueAddress(self.url, generate_name().replace(".", "-"))
         self.client.create_queue(QueueName=place.name)
         return place
 
-    def create_fifo_queue(self) -> Place:
-        place = Place(self.url, f"{generate_name().replace('.', '-')}.fifo")
+    def create_fifo_queue(self) -> QueueAddress:
+        place = QueueAddress(self.url, f"{generate_name().replace('.', '-')}.fifo")
         self.client.create_queue(QueueName=place.name, Attributes={"FifoQueue": "true"})
         return place
 
-    def put(self, place: Place, *messages: Message) -> None:
+    def put(self, place: QueueAddress, *messages: Message) -> None:
         entries: list[dict[str, Any]] = []
         for number, (body, headers, _, _) in enumerate(messages):
             attributes = {header: {"DataType": "String", "StringValue": to_text(value)} for header, value in headers}
@@ -506,13 +506,13 @@ class SqsWorld(World):
             response = self.client.send_message_batch(QueueUrl=queue, Entries=entries[start : start + 10])
             assert not response.get("Failed")
 
-    def state(self, place: Place) -> Any:
+    def state(self, place: QueueAddress) -> Any:
         attribute_names = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
         return self.client.get_queue_attributes(QueueUrl=self.get_queue_url(place), AttributeNames=attribute_names)[
             "Attributes"
         ]
 
-    def receive_all(self, place: Place) -> list[dict[str, Any]]:
+    def receive_all(self, place: QueueAddress) -> list[dict[str, Any]]:
         """Return all messages, as SQS returns them."""
         received: list[dict[str, Any]] = []
         params: Any = {
@@ -525,11 +525,11 @@ class SqsWorld(World):
             received += batch
         return received
 
-    def read_deliveries(self, place: Place) -> Any:
+    def read_deliveries(self, place: QueueAddress) -> Any:
         counts = [int(message["Attributes"]["ApproximateReceiveCount"]) - 1 for message in self.receive_all(place)]
         return {(bool(count), count) for count in counts}
 
-    def get_queue_url(self, place: Place) -> str:
+    def get_queue_url(self, place: QueueAddress) -> str:
         return str(self.client.get_queue_url(QueueName=place.name)["QueueUrl"])
 
 

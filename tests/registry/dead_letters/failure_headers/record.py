@@ -17,7 +17,7 @@ import boto3
 import pika
 
 from registry import brokers
-from registry.brokers import BrokerMessage, Place
+from registry.brokers import BrokerMessage, QueueAddress
 from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.failure_headers import samples
@@ -46,7 +46,7 @@ def record_rabbitmq(home: Path) -> None:
             on.queue_declare(name, durable=True, arguments=dead_letter_args | arguments)
             on.basic_publish("", name, b"{}", pika.BasicProperties(headers={"x-tenant": "nl"}))
             kill(on, name)
-            write(name, made_by, take_message(brokers.connect("rabbitmq", Place(url, DEAD, "classic"))))
+            write(name, made_by, take_message(brokers.connect("rabbitmq", QueueAddress(url, DEAD, "classic"))))
             on.queue_purge(DEAD)
 
 
@@ -114,7 +114,7 @@ def record_sqs(home: Path) -> None:
         client.send_message(QueueUrl=alive, MessageBody="{}", MessageAttributes=tenant)
         for _ in range(3):
             client.receive_message(QueueUrl=alive, VisibilityTimeout=0)
-        message = take_message(brokers.connect("sqs", Place(url, "orders-dead")))
+        message = take_message(brokers.connect("sqs", QueueAddress(url, "orders-dead")))
         write("sqs-redrive-policy", f"recorded from moto's SQS {version('moto')}", message)
 
 

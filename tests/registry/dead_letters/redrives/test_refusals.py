@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from registry.brokers import Place
+from registry.brokers import QueueAddress
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import jobs, sending
@@ -35,19 +35,19 @@ def world(request: pytest.FixtureRequest, urls: dict[object, str]) -> Iterator[W
 
 
 @pytest.fixture
-def topic(world: World, request: pytest.FixtureRequest) -> Place:
+def topic(world: World, request: pytest.FixtureRequest) -> QueueAddress:
     bounds: dict[str, Any] = getattr(request, "param", {})
     return world.create_bounded_queue(**bounds) if bounds and isinstance(world, QuorumWorld) else world.place()
 
 
 @pytest.fixture
-def design_document(topic: Place) -> dict[str, Any]:
+def design_document(topic: QueueAddress) -> dict[str, Any]:
     return redriving.build_document(topic.name)
 
 
 @pytest.fixture
 def source(
-    approved: Integration, world: World, topic: Place, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
+    approved: Integration, world: World, topic: QueueAddress, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> DeadLetterSource:
     scheme, _, rest = world.url.partition("://")
     login, _, host = rest.rpartition("@")
@@ -77,7 +77,7 @@ def list_item_states(source: DeadLetterSource) -> list[tuple[str, str]]:
 
 @everywhere
 def test_unsendable_letter_is_reopened_and_blocks_no_other(
-    source: DeadLetterSource, world: World, topic: Place, start_redrive: StartRedrive
+    source: DeadLetterSource, world: World, topic: QueueAddress, start_redrive: StartRedrive
 ) -> None:
     headers, reason = UNSENDABLE[world.broker]
     factories.create_letter(source, headers=headers)
@@ -94,13 +94,13 @@ def test_unsendable_letter_is_reopened_and_blocks_no_other(
     assert count_in_topic(source, topic) == 14
 
 
-def count_in_topic(source: DeadLetterSource, topic: Place) -> int:
+def count_in_topic(source: DeadLetterSource, topic: QueueAddress) -> int:
     with connections.open(source.broker, topic.name, topic.kind) as broker:
         return broker.measure_depth().messages or 0
 
 
 def test_unroutable_message_is_refused_despite_publisher_confirm(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive, ops_on_call: Person
+    source: DeadLetterSource, world: QuorumWorld, topic: QueueAddress, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
@@ -112,7 +112,7 @@ def test_unroutable_message_is_refused_despite_publisher_confirm(
 
 
 def test_missing_or_unbound_exchange_refuses_the_message(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive
+    source: DeadLetterSource, world: QuorumWorld, topic: QueueAddress, start_redrive: StartRedrive
 ) -> None:
     DeadLetterSource.objects.filter(pk=source.pk).update(topic_kind="exchange")
     letter = factories.create_letter(source)
@@ -130,7 +130,7 @@ def test_missing_or_unbound_exchange_refuses_the_message(
 
 @with_bounded_topic(limit=2, overflow="reject-publish")
 def test_letter_refused_by_a_full_queue_can_be_resent_later(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive, ops_on_call: Person
+    source: DeadLetterSource, world: QuorumWorld, topic: QueueAddress, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
     for _ in range(4):
         factories.create_letter(source)
@@ -149,7 +149,7 @@ DROPPED = "orders.dropped"
 
 @with_bounded_topic(limit=1, overflow="drop-head", dead=DROPPED)
 def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive
+    source: DeadLetterSource, world: QuorumWorld, topic: QueueAddress, start_redrive: StartRedrive
 ) -> None:
     with world.connection.channel() as channel:
         channel.queue_declare(DROPPED, durable=True)
@@ -169,7 +169,7 @@ def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
 
 @with_bounded_topic(limit=1, overflow="drop-head")
 def test_silently_dropped_letter_is_presumed_resolved(
-    source: DeadLetterSource, topic: Place, start_redrive: StartRedrive
+    source: DeadLetterSource, topic: QueueAddress, start_redrive: StartRedrive
 ) -> None:
     """The broker confirms the message and then drops it without a notification. The handbook explains how to check for
     this in advance.
