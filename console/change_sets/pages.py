@@ -11,7 +11,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from console.accounts import single_sign_on
 from console.change_sets.previews import find_change_set, render_preview
-from console.change_sets.sign_sheet import SignSheet
+from console.change_sets.signing_list import SigningList
 from console.current_user import get_user
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, TextField, TextListField
@@ -96,7 +96,7 @@ def _render_page(
         return render_preview(request, subject, refusal)
     entries = reading.list_entries(subject)
     context |= _describe_records(subject, entries, by)
-    context |= {"sheet": SignSheet(signing.list_waiting(subject, entries, by), entries)}
+    context |= {"to_sign": SigningList(signing.list_waiting(subject, entries, by), entries)}
     context |= {"refused": refusal, "chosen": chosen, "ticks_all": request.GET.get("ticks") == "all"}
     status = get_status(refusal) if refusal else 200
     return render(request, "console/change_sets/change_set.html", context, status=status)

@@ -7,8 +7,8 @@ from typing import Any, NamedTuple
 
 from console.charts import policy_picture
 from console.document.comparing.change_list import ListedChange, list_changes
+from console.document.document_view import DocumentView
 from console.document.reading.assembling import draw_document
-from console.document.sheet import Sheet
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels
 from registry.services.authoring.verdicts import apply_own_rules
@@ -31,12 +31,12 @@ class Comparison:
     def __init__(self, before: DesignRecord | None, after: DesignRecord, *, verdict: Verdict | None = None) -> None:
         self.changes = compare(before, after)
         self.verdict = verdict or apply_own_rules(judge_records(before, after, changes=self.changes))
-        self.sheet = Sheet(after, before, self.verdict)
+        self.view = DocumentView(after, before, self.verdict)
         self._unlisted_effects = () if verdict else self.verdict.definition_effects
 
     @cached_property
     def document(self) -> dict[str, Any]:
-        return draw_document(self.sheet)
+        return draw_document(self.view)
 
     @property
     def total(self) -> int:
@@ -44,7 +44,7 @@ class Comparison:
 
     @cached_property
     def listed_changes(self) -> list[ListedChange]:
-        return list_changes(self.sheet)
+        return list_changes(self.view)
 
     @property
     def sections(self) -> list[Section]:
@@ -57,7 +57,7 @@ class Comparison:
 
     @cached_property
     def _all_consequences(self) -> list[Consequence]:
-        return assess(self.sheet.before, self.sheet.record, self._unlisted_effects)
+        return assess(self.view.before, self.view.record, self._unlisted_effects)
 
     @property
     def consequences(self) -> BySubject:
@@ -81,7 +81,7 @@ class Comparison:
 
     @property
     def pictures(self) -> list[policy_picture.Picture]:
-        return list(policy_picture.draw_changes(self.sheet.before, self.sheet.record))
+        return list(policy_picture.draw_changes(self.view.before, self.view.record))
 
 
 def _group_by_subject(consequences: Iterable[Consequence]) -> BySubject:

@@ -25,7 +25,7 @@ def render_comparison(
     comparison = Comparison(before, after, verdict=context.get("verdict"))
     old, new = context["old"], context["new"]
     sides = {"environment": request.GET.get("environment"), "from": old and old.number, "to": new.number}
-    comparison.sheet.own_url = f"{request.path}?{urlencode({name: side for name, side in sides.items() if side})}"
-    comparison.sheet.unfolded = request.GET.getlist("show")
+    comparison.view.own_url = f"{request.path}?{urlencode({name: side for name, side in sides.items() if side})}"
+    comparison.view.unfolded = request.GET.getlist("show")
     head = subject.build_head_context(integration, by=get_user(request), tab="changes")
     return render(request, "console/authoring/diff.html", head | {"comparison": comparison} | context)

@@ -13,7 +13,7 @@ from console.current_user import get_user
 from console.document.block_form import BlockForm
 from console.document.links import build_section_url
 from console.document.reading.assembling import draw_document
-from console.document.version_sheet import VersionSheet
+from console.document.version_view import VersionView
 from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
@@ -37,13 +37,13 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     version = subject.get_version(integration, request.GET.get("revision", ""))
     version.revision.integration = integration
-    sheet = VersionSheet(request, integration, version)
-    if "edit" in request.GET and sheet.is_editable:
-        sheet.form = BlockForm.open(version.revision, sheet.root.find_nearest(request.GET["edit"]).id, sheet.names)
-    return render_page(sheet)
+    view = VersionView(request, integration, version)
+    if "edit" in request.GET and view.is_editable:
+        view.form = BlockForm.open(version.revision, view.root.find_nearest(request.GET["edit"]).id, view.names)
+    return render_page(view)
 
 
-def load_newest(request: PageRequest, slug: str) -> VersionSheet:
+def load_newest(request: PageRequest, slug: str) -> VersionView:
     """A script gets single blocks, which need nothing of the page's header."""
     if request.htmx:
         integration = get_object_or_404(Integration.objects.select_related("current").defer("search_text"), slug=slug)
@@ -51,37 +51,37 @@ def load_newest(request: PageRequest, slug: str) -> VersionSheet:
         integration = subject.find(slug)
     version = subject.get_version(integration, "")
     version.revision.integration = integration
-    return VersionSheet(request, integration, version)
+    return VersionView(request, integration, version)
 
 
-def continue_with(sheet: VersionSheet, revision: Revision) -> VersionSheet:
-    """Return the sheet of the version that an edit has left."""
-    sheet.integration.current = revision
-    next_sheet = VersionSheet(sheet.request, sheet.integration, to_version(revision))
-    next_sheet.unfolded = sheet.unfolded
-    return next_sheet
+def continue_with(view: VersionView, revision: Revision) -> VersionView:
+    """Return the view of the version that an edit has left."""
+    view.integration.current = revision
+    next_view = VersionView(view.request, view.integration, to_version(revision))
+    next_view.unfolded = view.unfolded
+    return next_view
 
 
-def render_page(sheet: VersionSheet, *, status: int = 200) -> HttpResponse:
-    return render(sheet.request, "console/document/page.html", _build_context(sheet, sheet.integration), status=status)
+def render_page(view: VersionView, *, status: int = 200) -> HttpResponse:
+    return render(view.request, "console/document/page.html", _build_context(view, view.integration), status=status)
 
 
-def render_content(sheet: VersionSheet) -> str:
+def render_content(view: VersionView) -> str:
     """Draw the page for the script, without the console around it."""
     with scoping.lift_limits():
         # The edit may have taken its author's team out of the record.
-        integration = subject.find(sheet.integration.slug)
-    integration.current = sheet.version.revision
-    return render_to_string("console/document/page_content.html", _build_context(sheet, integration), sheet.request)
+        integration = subject.find(view.integration.slug)
+    integration.current = view.version.revision
+    return render_to_string("console/document/page_content.html", _build_context(view, integration), view.request)
 
 
-def _build_context(sheet: VersionSheet, integration: Integration) -> dict[str, Any]:
-    request, version = sheet.request, sheet.version
+def _build_context(view: VersionView, integration: Integration) -> dict[str, Any]:
+    request, version = view.request, view.version
     context = subject.build_head_context(integration, by=get_user(request), tab="design")
     context |= descriptions.build_list_context(version.revision)
-    context |= draw_document(sheet)
+    context |= draw_document(view)
     context |= {
-        "record": sheet.record,
+        "record": view.record,
         "version": version,
         "revision": version.revision,
         "export_groups": exports.list_groups(version.revision) if "export" in request.GET else (),
@@ -90,7 +90,7 @@ def _build_context(sheet: VersionSheet, integration: Integration) -> dict[str, A
     }
     last_round = _load_last_round(version)
     context["sign_offs"] = _list_sign_offs(last_round)
-    if sheet.is_draft and last_round and last_round.state == Review.State.CHANGES_REQUESTED:
+    if view.is_draft and last_round and last_round.state == Review.State.CHANGES_REQUESTED:
         context["returned"] = last_round
     return context
 

@@ -12,7 +12,7 @@ from django.utils.safestring import SafeString
 from console.document.compared_nodes import ComparedNode
 from console.document.comparing import marking
 from console.document.comparing.change_list import name_place
-from console.document.sheet import Sheet
+from console.document.document_view import DocumentView
 from console.document.wording import format_value
 from console.templatetags.editing import as_text
 from console.templatetags.notes import note_html
@@ -89,7 +89,9 @@ class PendingDisplay:
     suggestion: SafeString
 
 
-def list_threads(revision: Revision, sheet: Sheet, *, by: Person, since: Visit | None = None) -> list[ThreadDisplay]:
+def list_threads(
+    revision: Revision, view: DocumentView, *, by: Person, since: Visit | None = None
+) -> list[ThreadDisplay]:
     """Return the threads of a revision, open ones first, then by age with the oldest first."""
     comments = Prefetch("comments", Comment.objects.with_changes().select_related("by", "decided_by"))
     queryset = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
@@ -102,63 +104,63 @@ def list_threads(revision: Revision, sheet: Sheet, *, by: Person, since: Visit |
     may_resolve_all = bool(threads) and _may_resolve_all(revision, by)
     displays = []
     for thread in threads:
-        pointer, label = locate_subject(revision, sheet, thread)
+        pointer, label = locate_subject(revision, view, thread)
         comment_displays = tuple(
             CommentDisplay(
-                comment, _mark_suggestion(sheet, pointer, comment), _is_new(comment, by, since), comment.by_id == by.pk
+                comment, _mark_suggestion(view, pointer, comment), _is_new(comment, by, since), comment.by_id == by.pk
             )
             for comment in thread.comments.all()
         )
         is_own = thread.opened_by_id == by.pk
         may_resolve = is_own or may_resolve_all
-        has_changed = _has_changed(sheet, thread, pointer)
+        has_changed = _has_changed(view, thread, pointer)
         value_hash = ""
         if any(display.comment.proposes for display in comment_displays):
-            value_hash = documents.hash_plain(documents.dump(sheet.root.find_nearest(pointer).stored))
+            value_hash = documents.hash_plain(documents.dump(view.root.find_nearest(pointer).stored))
         displays.append(
             ThreadDisplay(thread, pointer, label, comment_displays, is_own, may_resolve, has_changed, value_hash)
         )
     return displays
 
 
-def list_pending(revision: Revision, sheet: Sheet, *, by: Person) -> list[PendingDisplay]:
+def list_pending(revision: Revision, view: DocumentView, *, by: Person) -> list[PendingDisplay]:
     """Return this user's unsent comments in order."""
     displays = []
     for comment in PendingComment.objects.filter(person=by, revision=revision):
-        pointer, label = locate_subject(revision, sheet, comment)
-        displays.append(PendingDisplay(comment, pointer, label, _mark_suggestion(sheet, pointer, comment)))
+        pointer, label = locate_subject(revision, view, comment)
+        displays.append(PendingDisplay(comment, pointer, label, _mark_suggestion(view, pointer, comment)))
     return displays
 
 
-def locate_subject(revision: Revision, sheet: Sheet, comment: Thread | PendingComment) -> tuple[str, str]:
+def locate_subject(revision: Revision, view: DocumentView, comment: Thread | PendingComment) -> tuple[str, str]:
     """Return the pointer and the name of what a comment is about. An earlier round has the names of its time."""
-    if sheet.identities is None:
-        return comment.path, name_subject(sheet, comment.path)
+    if view.identities is None:
+        return comment.path, name_subject(view, comment.path)
     pointer = revision.find_pointer(comment.place, comment.path)
     if pointer is not None:
-        return pointer, name_subject(sheet, pointer)
-    return sheet.root.find_nearest_by_id(comment.place).pointer, f"{spell_path(comment.path)} (deleted)"
+        return pointer, name_subject(view, pointer)
+    return view.root.find_nearest_by_id(comment.place).pointer, f"{spell_path(comment.path)} (deleted)"
 
 
-def _has_changed(sheet: Sheet, thread: Thread, pointer: str) -> bool:
-    if not thread.path or sheet.changed_at is None or thread.opened_at >= sheet.changed_at:
+def _has_changed(view: DocumentView, thread: Thread, pointer: str) -> bool:
+    if not thread.path or view.changed_at is None or thread.opened_at >= view.changed_at:
         return False
-    node = sheet.root.find_nearest(pointer)
+    node = view.root.find_nearest(pointer)
     if not thread.value_hash:
         return bool(node.change)
     return documents.hash_plain(documents.dump(node.stored)) != thread.value_hash
 
 
-def name_subject(sheet: Sheet, path: str) -> str:
-    node = sheet.root.find_nearest(path)
-    return name_place(node, sheet) if node.pointer == path else spell_path(path)
+def name_subject(view: DocumentView, path: str) -> str:
+    node = view.root.find_nearest(path)
+    return name_place(node, view) if node.pointer == path else spell_path(path)
 
 
-def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment) -> SafeString:
+def _mark_suggestion(view: DocumentView, path: str, comment: Comment | PendingComment) -> SafeString:
     """Show a suggested value as the change that it would make."""
     if not comment.proposes:
         return SafeString()
-    node = ComparedNode.from_records(sheet.record, sheet.record).find(path)
+    node = ComparedNode.from_records(view.record, view.record).find(path)
     if node is None or not node.is_value:
         return marking.mark_texts("", as_text(comment.proposal))
     try:
@@ -166,9 +168,9 @@ def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment)
     except InvalidRecord:
         return marking.mark_texts("", as_text(comment.proposal))
     if suggested == node.stored:
-        return escape(format_value(node, sheet.names) or "no value")
+        return escape(format_value(node, view.names) or "no value")
     node.stored = suggested
-    return marking.mark_change(node, sheet)
+    return marking.mark_change(node, view)
 
 
 def describe_error(error: DomainError, subject: str = "comment") -> str:

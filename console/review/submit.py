@@ -16,9 +16,9 @@ from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
 from console.document.blocks.listing import build_tree
 from console.document.comparing.change_list import list_changes
+from console.document.document_view import DocumentView
 from console.document.links import build_field_url
 from console.document.nodes import Node
-from console.document.sheet import Sheet
 from console.forms.action_forms import EtagForm, FlagField, TextField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
@@ -205,7 +205,7 @@ def _render_submit_page(
         "base": base,
     }
     if base:
-        context["listed_changes"] = list_changes(Sheet(draft.record, base.record))
+        context["listed_changes"] = list_changes(DocumentView(draft.record, base.record))
         context["own_consequences"] = assess(base.record, draft.record)
         context["kept_values"] = list_kept_values(base.record, draft.record)
     traffic = load_traffic(integration, draft.record)

@@ -6,9 +6,9 @@ from django.urls import reverse
 
 from console.document.comparing import change_list
 from console.document.comparing.description_changes import list_description_changes
+from console.document.document_view import DocumentView
 from console.document.reading.assembling import draw_document
-from console.document.sheet import Sheet
-from console.document.version_sheet import DiscussedSheet
+from console.document.version_view import DiscussedView
 from console.integration import discussion
 from console.requests import PageRequest
 from console.review.earlier_rounds import EarlierRound
@@ -31,26 +31,26 @@ def build_context(
     compared_round = earlier.review if earlier and earlier.is_compared else None
     compared = compared_round or base
     version = Version(review.version, review.revision, review)
-    sheet = DiscussedSheet(request, review.integration, version, compared.record if compared else None, verdict)
+    view = DiscussedView(request, review.integration, version, compared.record if compared else None, verdict)
     query = {"version": review.version, "round": str(review.round)}
     round_url = reverse("review", args=[review.integration.slug], query=query)
-    sheet.own_url = f"{round_url}&since={compared_round.round if compared_round else 0}"
-    sheet.visit = visit
-    sheet.changed_at = review.submitted_at if compared_round else None
+    view.own_url = f"{round_url}&since={compared_round.round if compared_round else 0}"
+    view.visit = visit
+    view.changed_at = review.submitted_at if compared_round else None
     if review != rounds[0]:
-        sheet.may_comment = False
+        view.may_comment = False
     own_rounds = [other for other in rounds if other.revision_id == review.revision_id]
     earlier_rounds = [other for other in own_rounds if other.round < review.round]
     approval = next((other for other in rounds if base and other.revision_id == base.pk), None)
     return {
-        **draw_document(sheet),
-        **_list_warnings(sheet, review, compared_round or approval),
+        **draw_document(view),
+        **_list_warnings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
         "round_url": round_url,
         "newer_round": own_rounds[0] if own_rounds[0] != review else None,
-        "returned_rounds": _list_returned_rounds(earlier_rounds, sheet.user.pk),
-        "unlisted_address_changes": _list_other_address_changes(sheet, review, own_rounds, compared_round),
-        "changed_sections": [node.spec for node in sheet.root if (node.change if compared else node.is_stated)],
+        "returned_rounds": _list_returned_rounds(earlier_rounds, view.user.pk),
+        "unlisted_address_changes": _list_other_address_changes(view, review, own_rounds, compared_round),
+        "changed_sections": [node.spec for node in view.root if (node.change if compared else node.is_stated)],
     }
 
 
@@ -62,23 +62,23 @@ def _list_returned_rounds(earlier_rounds: list[Review], person_id: int) -> list[
 
 
 def _list_other_address_changes(
-    sheet: Sheet, review: Review, rounds: list[Review], compared_round: Review | None
+    view: DocumentView, review: Review, rounds: list[Review], compared_round: Review | None
 ) -> list[tuple[str, change_list.ListedChange]]:
     """Another address for calls stands on top, whichever two texts the link compares."""
     base = review.revision.based_on
     if rounds[0] != review:
-        label, other = f"In round {rounds[0].round}", Sheet(rounds[0].record, review.record)
+        label, other = f"In round {rounds[0].round}", DocumentView(rounds[0].record, review.record)
     elif base and compared_round:
-        label, other = f"Since {base.version}", Sheet(review.record, base.record)
-    elif len(rounds) > 1 and sheet.before is None:
-        label, other = "Since round 1", Sheet(review.record, rounds[-1].record)
+        label, other = f"Since {base.version}", DocumentView(review.record, base.record)
+    elif len(rounds) > 1 and view.before is None:
+        label, other = "Since round 1", DocumentView(review.record, rounds[-1].record)
     else:
         return []
-    listed = change_list.list_address_changes(sheet)
+    listed = change_list.list_address_changes(view)
     return [(label, change) for change in change_list.list_address_changes(other) if change not in listed]
 
 
-def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -> dict[str, list[dict[str, Any]]]:
+def _list_warnings(view: DocumentView, review: Review, earlier_round: Review | None) -> dict[str, list[dict[str, Any]]]:
     """A warning is known if the compared text had it with the same words and the same reason."""
     earlier_warnings = set()
     if earlier_round:
@@ -90,7 +90,7 @@ def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -
     for stored in scoping.redact_stored(review.findings):
         justification = review.justifications.get(stored["key"])
         warning = {
-            "place": discussion.name_subject(sheet, stored["path"]),
+            "place": discussion.name_subject(view, stored["path"]),
             "message": stored["message"],
             "justification": justification,
             "others": [RelatedPlace(**other) for other in stored.get("others", [])],

@@ -17,7 +17,7 @@ from console.document.blocks.listing import build_tree
 from console.document.editing.pasting import to_control_text
 from console.document.inputs import typed_values
 from console.document.reading import margins
-from console.document.version_sheet import VersionSheet
+from console.document.version_view import VersionView
 from console.document.wording import format_value
 from console.forms.action_forms import ActionForm, FlagField, NumberField, TextField
 from console.forms.form_pages import FormData
@@ -62,92 +62,92 @@ class ViewedForm(ActionForm):
     viewed = TextField()
 
 
-def _load_sheet(request: PageRequest, slug: str) -> VersionSheet:
-    sheet = page.load_newest(request, slug)
+def _load_view(request: PageRequest, slug: str) -> VersionView:
+    view = page.load_newest(request, slug)
     origin = PageForm.read(request)["page"] or request.GET.get("page")
-    sheet.page = "design" if origin == "design" else "review"
-    return sheet
+    view.page = "design" if origin == "design" else "review"
+    return view
 
 
-def _find_pointer(sheet: VersionSheet, subject_path: str) -> str:
+def _find_pointer(view: VersionView, subject_path: str) -> str:
     """Pages name a subject by its place, and links by its pointer. What is gone stays as it is, and is refused."""
-    node = sheet.root.find_by_id(subject_path)
+    node = view.root.find_by_id(subject_path)
     return node.pointer if node else subject_path
 
 
-def _read_comment(sheet: VersionSheet) -> FormData:
-    typed = CommentForm.read(sheet.request)
-    return typed | {"path": _find_pointer(sheet, typed["path"])}
+def _read_comment(view: VersionView) -> FormData:
+    typed = CommentForm.read(view.request)
+    return typed | {"path": _find_pointer(view, typed["path"])}
 
 
 @require_safe
 def ask(request: PageRequest, slug: str) -> HttpResponse:
     """Show the form for a comment on the value or block in `?on=`."""
-    sheet = _load_sheet(request, slug)
-    context = _build_form_context(sheet, _find_pointer(sheet, request.GET.get("on", "")))
+    view = _load_view(request, slug)
+    context = _build_form_context(view, _find_pointer(view, request.GET.get("on", "")))
     if request.htmx:
         return JsonResponse({"form": render_to_string("console/document/comment_form.html", context, request)})
     return render(request, "console/document/comment_page.html", context)
 
 
-def _build_form_context(sheet: VersionSheet, path: str) -> dict[str, Any]:
-    node = sheet.root.find_nearest(path)
-    subjects = {node.id: discussion.name_subject(sheet, node.pointer)}
+def _build_form_context(view: VersionView, path: str) -> dict[str, Any]:
+    node = view.root.find_nearest(path)
+    subjects = {node.id: discussion.name_subject(view, node.pointer)}
     if node.parent:
         values = [child for child in node.find_block().walk_block() if child.is_value]
         subjects |= {child.id: child.label_in_block for child in values}
     current = ""
     if node.is_value:
         is_chosen = node.spec.kind in ("choice", "yesno")
-        current = format_value(node, sheet.names) if is_chosen else sheet.names.write(node)
+        current = format_value(node, view.names) if is_chosen else view.names.write(node)
     return {
-        "sheet": sheet,
-        "integration": sheet.integration,
+        "view": view,
+        "integration": view.integration,
         "node": node,
         "subjects": subjects,
         "current": current,
-        "typed": {name: text for name, text in CommentForm.read(sheet.request).items() if text is not None},
+        "typed": {name: text for name, text in CommentForm.read(view.request).items() if text is not None},
     }
 
 
 @require_POST
 def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start a thread, with a comment, a suggested value, or both."""
-    sheet = _load_sheet(request, slug)
-    typed = _read_comment(sheet)
-    revision, path = sheet.version.revision, typed["path"]
+    view = _load_view(request, slug)
+    typed = _read_comment(view)
+    revision, path = view.version.revision, typed["path"]
     try:
-        suggestion = _read_suggestion(sheet, typed)
-        new_thread = threads.open_thread(revision, path=path, text=typed["text"], proposal=suggestion, by=sheet.user)
+        suggestion = _read_suggestion(view, typed)
+        new_thread = threads.open_thread(revision, path=path, text=typed["text"], proposal=suggestion, by=view.user)
     except DomainError as error:
-        return _refuse(sheet, error, path)
-    return _respond(sheet, path, f"thread-{new_thread.pk}")
+        return _refuse(view, error, path)
+    return _respond(view, path, f"thread-{new_thread.pk}")
 
 
 @require_POST
 def begin_later(request: PageRequest, slug: str) -> HttpResponse:
     """Collect the comment, to send it with the others."""
-    sheet = _load_sheet(request, slug)
-    typed = _read_comment(sheet)
-    revision, path = sheet.version.revision, typed["path"]
+    view = _load_view(request, slug)
+    typed = _read_comment(view)
+    revision, path = view.version.revision, typed["path"]
     try:
-        pending.add(revision, path=path, text=typed["text"], proposal=_read_suggestion(sheet, typed), by=sheet.user)
+        pending.add(revision, path=path, text=typed["text"], proposal=_read_suggestion(view, typed), by=view.user)
     except DomainError as error:
-        return _refuse(sheet, error, path)
-    return _respond(sheet, path)
+        return _refuse(view, error, path)
+    return _respond(view, path)
 
 
-def _read_suggestion(sheet: VersionSheet, comment: FormData) -> Any:
+def _read_suggestion(view: VersionView, comment: FormData) -> Any:
     """The control begins with the current value. Changing it suggests another, and emptying it suggests none."""
     path, typed = comment["path"], (comment["value"] or "").strip()
     if typed == (comment["current"] or "").strip() and not comment["propose"]:
         return threads.MISSING
-    node = build_tree(sheet.record).find_nearest(path)
+    node = build_tree(view.record).find_nearest(path)
     if not node.is_value or node.pointer != path:
         raise Conflict("A suggestion has to be about one value.", "Choose it under About, or only comment.")
     if node.spec.kind in ("choice", "yesno"):
         typed = to_control_text(node.spec, typed) or typed
-    typed_values.read_text(node, typed, sheet.names)
+    typed_values.read_text(node, typed, view.names)
     if node.problem:
         raise Invalid([Problem("suggested value", node.problem.message, node.problem.fix)])
     if safety.is_reasoned_yes(node, typed):
@@ -162,13 +162,13 @@ def _thread_action(action: Callable[[Thread, str, Person], None]) -> View:
     @wraps(action)
     def view(request: PageRequest, slug: str, key: int) -> HttpResponse:
         thread = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
-        sheet = _load_sheet(request, slug)
-        path, _ = discussion.locate_subject(sheet.version.revision, sheet, thread)
+        view = _load_view(request, slug)
+        path, _ = discussion.locate_subject(view.version.revision, view, thread)
         try:
-            action(thread, ReplyForm.read(request)["text"], sheet.user)
+            action(thread, ReplyForm.read(request)["text"], view.user)
         except DomainError as error:
-            return _refuse(sheet, error, path, reply_to=thread)
-        return _respond(sheet, path, f"thread-{thread.pk}")
+            return _refuse(view, error, path, reply_to=thread)
+        return _respond(view, path, f"thread-{thread.pk}")
 
     return view
 
@@ -188,50 +188,50 @@ def resolve(thread: Thread, text: str, by: Person) -> None:
     threads.resolve(thread, text=text, by=by)
 
 
-def _respond(sheet: VersionSheet, path: str, anchor: str = "") -> HttpResponse:
-    block = sheet.root.find_nearest(path).find_block()
-    if not sheet.request.htmx:
-        return _go_back(sheet, anchor or f"block-{block.address}")
+def _respond(view: VersionView, path: str, anchor: str = "") -> HttpResponse:
+    block = view.root.find_nearest(path).find_block()
+    if not view.request.htmx:
+        return _go_back(view, anchor or f"block-{block.address}")
     answer = {
-        "threads": margins.render_threads(sheet, block),
-        "open_points": render_to_string("console/document/open_points.html", sheet.page_context | {"sheet": sheet}),
-        "own_points": render_own_points(sheet.version.revision.pk, sheet.user),
+        "threads": margins.render_threads(view, block),
+        "open_points": render_to_string("console/document/open_points.html", view.page_context | {"view": view}),
+        "own_points": render_own_points(view.version.revision.pk, view.user),
         "anchor": anchor,
     }
     return JsonResponse(answer)
 
 
-def _go_back(sheet: VersionSheet, anchor: str = "") -> HttpResponse:
-    return redirect(reverse(sheet.page, args=[sheet.integration.slug], fragment=anchor or None))
+def _go_back(view: VersionView, anchor: str = "") -> HttpResponse:
+    return redirect(reverse(view.page, args=[view.integration.slug], fragment=anchor or None))
 
 
-def _refuse(sheet: VersionSheet, error: DomainError, path: str, reply_to: Thread | None = None) -> HttpResponse:
+def _refuse(view: VersionView, error: DomainError, path: str, reply_to: Thread | None = None) -> HttpResponse:
     message = discussion.describe_error(error)
-    if sheet.request.htmx:
+    if view.request.htmx:
         return JsonResponse({"message": message}, status=400)
-    context = _build_form_context(sheet, path) | {"problem": message, "reply_to": reply_to}
-    return render(sheet.request, "console/document/comment_page.html", context, status=400)
+    context = _build_form_context(view, path) | {"problem": message, "reply_to": reply_to}
+    return render(view.request, "console/document/comment_page.html", context, status=400)
 
 
 @require_POST
 def send_collected(request: PageRequest, slug: str) -> HttpResponse:
-    sheet = _load_sheet(request, slug)
+    view = _load_view(request, slug)
     try:
-        if count := pending.send(sheet.version.revision, by=sheet.user):
+        if count := pending.send(view.version.revision, by=view.user):
             messages.success(request, f"{format_count(count, 'comment')} sent.")
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
-    return _go_back(sheet)
+    return _go_back(view)
 
 
 @require_POST
 def delete_collected(request: PageRequest, slug: str) -> HttpResponse:
-    sheet = _load_sheet(request, slug)
+    view = _load_view(request, slug)
     try:
-        pending.remove(RemovalForm.read(request)["remove"], by=sheet.user)
+        pending.remove(RemovalForm.read(request)["remove"], by=view.user)
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
-    return _go_back(sheet)
+    return _go_back(view)
 
 
 @require_POST
@@ -246,29 +246,29 @@ def mark_viewed(request: PageRequest, slug: str) -> HttpResponse:
 
 @require_POST
 def decline_suggestion(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    comment, sheet = _get_comment(slug, key), _load_sheet(request, slug)
+    comment, view = _get_comment(slug, key), _load_view(request, slug)
     try:
-        proposals.decline(comment, by=sheet.user)
+        proposals.decline(comment, by=view.user)
         messages.info(request, f"Declined. {comment.by.name} is notified.")
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
-    return _go_back(sheet)
+    return _go_back(view)
 
 
 @require_POST
 def apply_suggestion(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    comment, sheet = _get_comment(slug, key), _load_sheet(request, slug)
+    comment, view = _get_comment(slug, key), _load_view(request, slug)
     try:
-        if proposals.accept(comment, by=sheet.user, seen_hash=SuggestionForm.read(request)["seen"]):
+        if proposals.accept(comment, by=view.user, seen_hash=SuggestionForm.read(request)["seen"]):
             messages.success(request, "Applied. A new round has started. Unaffected signatures can be carried over.")
-        elif sheet.version.state == Revision.State.IN_REVIEW:
+        elif view.version.state == Revision.State.IN_REVIEW:
             messages.info(request, "Applied. The version is a draft again: check it, then submit it.")
             return redirect("design", slug)
         else:
-            return redirect(f"{sheet.url}#thread-{comment.thread_id}")
+            return redirect(f"{view.url}#thread-{comment.thread_id}")
     except DomainError as error:
         messages.error(request, discussion.describe_error(error))
-    return _go_back(sheet)
+    return _go_back(view)
 
 
 def _get_comment(slug: str, key: int) -> Comment:

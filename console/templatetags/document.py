@@ -9,10 +9,10 @@ from django.utils.safestring import SafeString
 from console.document import note_places, safety, wording
 from console.document.blocks.listing import build_tree
 from console.document.comparing.change_list import name_place
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.reading import contents, diagrams, field_descriptions, operation_headers, rendering, tables
 from console.document.reading.canvas import Canvas
-from console.document.sheet import Sheet
 from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
@@ -53,26 +53,26 @@ def draw_blocks(context: template.Context, *nodes: Node) -> SafeString:
     blocks = []
     for node in nodes:
         blocks += [*node, node] if node.block.prompt else [node]
-    return SafeString("".join(rendering.render_with_paragraphs(context["sheet"], block) for block in blocks))
+    return SafeString("".join(rendering.render_with_paragraphs(context["view"], block) for block in blocks))
 
 
 @register.simple_tag(takes_context=True)
 def draw_alone(context: template.Context, node: Node) -> SafeString:
     """Draw a block without its paragraphs, or the line that adds to a list without its items."""
-    return rendering.render_block(context["sheet"], node)
+    return rendering.render_block(context["view"], node)
 
 
 @register.simple_tag(takes_context=True)
 def list_custom_fields(context: template.Context, items: Node) -> list[tuple[Definition, Node]]:
     """Return the values with their definitions. A draft also has a blank for each field without a value."""
     drawing = context["drawing"]
-    names = drawing.sheet.names
+    names = drawing.view.names
     if any(row["name"].change for row in items):
         # The block then lists them as a table, with their names marked.
         return []
     context["canvas"].placed.add(items)
     rows = list(items)
-    if drawing.sheet.is_draft and not drawing.form:
+    if drawing.view.is_draft and not drawing.form:
         rows += names.list_missing_custom_rows(items)
     fields = [(names.find_custom_field(row["value"]), row["value"]) for row in rows]
     return sorted(fields, key=lambda field: field[0].name.casefold())
@@ -106,27 +106,27 @@ def sends_body(operation: Node) -> bool:
 
 
 @register.filter(name="common_value")
-def format_common_value(node: Node, sheet: Sheet) -> str:
+def format_common_value(node: Node, view: DocumentView) -> str:
     """For a setting of one environment or operation, return the contract's own."""
     steps = node.pattern.partition(".policy.")[2].partition(".*.")[2]
     if "." not in steps or node.contract is None:
         return ""
-    return wording.format_value(node.contract["policy"].find_nearest(steps), sheet.names)
+    return wording.format_value(node.contract["policy"].find_nearest(steps), view.names)
 
 
 @register.simple_tag
-def list_base_urls(sheet: Sheet) -> list[tuple[str, Node]]:
+def list_base_urls(view: DocumentView) -> list[tuple[str, Node]]:
     urls = []
-    for contract in sheet.root["contracts"]:
-        urls += [(name_place(row, sheet), row["url"]) for row in contract["base_urls"] if row.stored.url]
+    for contract in view.root["contracts"]:
+        urls += [(name_place(row, view), row["url"]) for row in contract["base_urls"] if row.stored.url]
     return shorten(sorted(urls, key=lambda url: "prod" not in url[0].lower()), MAX_LISTED_URLS, "URLs")
 
 
 @register.simple_tag
-def list_repeated_writes(sheet: Sheet) -> list[tuple[Node, str]]:
+def list_repeated_writes(view: DocumentView) -> list[tuple[Node, str]]:
     """Return each contract with retries whose answer the signers haven't signed yet, and that answer."""
-    sentences = repeated_writes.list_new_sentences(sheet.before, sheet.record)
-    contracts = [contract for contract in sheet.root["contracts"] if contract.change != "removed"]
+    sentences = repeated_writes.list_new_sentences(view.before, view.record)
+    contracts = [contract for contract in view.root["contracts"] if contract.change != "removed"]
     return [(contract, sentences[contract.stored.name]) for contract in contracts if contract.stored.name in sentences]
 
 

@@ -329,7 +329,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     comparison = Comparison(preview.before, preview.record, verdict=verdict)
-    comparison.sheet.stored_files = preview.before.attachments if preview.before else ()
+    comparison.view.stored_files = preview.before.attachments if preview.before else ()
     context: dict[str, Any] = {
         "preview": preview,
         "setting_groups": live_settings.list_groups(preview),

@@ -11,8 +11,8 @@ from django.utils.text import Truncator
 
 from console.document.compared_nodes import ComparedNode, iter_changes
 from console.document.comparing import marking
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
-from console.document.sheet import Sheet
 from registry.design.diff.wording import list_links
 
 MAX_TEXT_LENGTH = 120
@@ -37,19 +37,19 @@ class ListedChange:
     """What nobody decided separately, such as the references to a renamed topic."""
 
 
-def list_changes(sheet: Sheet) -> list[ListedChange]:
-    nodes = list(_iter_listed(sheet.root))
+def list_changes(view: DocumentView) -> list[ListedChange]:
+    nodes = list(_iter_listed(view.root))
     causes = _find_causes(nodes)
     followers = defaultdict(list)
     for node, cause in causes.items():
-        followers[cause].append(_build_change(node, sheet))
-    changes = [_build_change(node, sheet, followers[node]) for node in nodes if node not in causes]
+        followers[cause].append(_build_change(node, view))
+    changes = [_build_change(node, view, followers[node]) for node in nodes if node not in causes]
     return sorted(changes, key=lambda change: (_ORDER.index(change.group), "prod" not in change.place.lower()))
 
 
-def _build_change(node: Node, sheet: Sheet, followers: Sequence[ListedChange] = ()) -> ListedChange:
-    group = min([_classify(node, sheet), *(follower.group for follower in followers)], key=_ORDER.index)
-    return ListedChange(group, name_place(node, sheet), _find_anchor(node), _describe(node, sheet), tuple(followers))
+def _build_change(node: Node, view: DocumentView, followers: Sequence[ListedChange] = ()) -> ListedChange:
+    group = min([_classify(node, view), *(follower.group for follower in followers)], key=_ORDER.index)
+    return ListedChange(group, name_place(node, view), _find_anchor(node), _describe(node, view), tuple(followers))
 
 
 def _find_causes(nodes: list[Node]) -> dict[Node, Node]:
@@ -68,8 +68,8 @@ def _find_causes(nodes: list[Node]) -> dict[Node, Node]:
     return causes
 
 
-def list_address_changes(sheet: Sheet) -> list[ListedChange]:
-    return [change for change in list_changes(sheet) if change.group == _ORDER[0]]
+def list_address_changes(view: DocumentView) -> list[ListedChange]:
+    return [change for change in list_changes(view) if change.group == _ORDER[0]]
 
 
 def _iter_listed(root: Node) -> Iterator[Node]:
@@ -79,7 +79,7 @@ def _iter_listed(root: Node) -> Iterator[Node]:
             yield from node.block.list_risky_parts(node)
 
 
-def name_place(node: Node, sheet: Sheet) -> str:
+def name_place(node: Node, view: DocumentView) -> str:
     if node.parent is None:
         return "The whole record"
     answer = next((row for row in node.walk_up() if row.pattern == "answers.*"), None)
@@ -87,12 +87,12 @@ def name_place(node: Node, sheet: Sheet) -> str:
         return node.name_pointer(answer.stored.about)
     if node.is_block or node.find_block() not in node.walk_up():
         return node.block_path
-    return node.find_block().block.name_change(node, sheet.names)
+    return node.find_block().block.name_change(node, view.names)
 
 
-def _classify(node: Node, sheet: Sheet) -> str:
+def _classify(node: Node, view: DocumentView) -> str:
     if node.spec.is_wording:
-        old, new = marking.format_sides(node, sheet)
+        old, new = marking.format_sides(node, view)
         return _WORDING if list_links(old) == list_links(new) else _LINKS
     return next((title for title, pattern in _RISKS if pattern.match(node.pattern)), _OTHER)
 
@@ -101,11 +101,11 @@ def _find_anchor(node: Node) -> str:
     return node.fragment if node.is_value else f"block-{node.find_block().address}"
 
 
-def _describe(node: Node, sheet: Sheet) -> SafeString:
+def _describe(node: Node, view: DocumentView) -> SafeString:
     if node.moved_from:
         return escape(f"moved from place {node.moved_from} to {node.numbers[-1]}")
     if node.pattern == "contracts.*.base_urls.*" and node["url"].is_stated:
-        return marking.mark_change(node["url"], sheet)
+        return marking.mark_change(node["url"], view)
     if node.pattern in ("answers.*", "notes.*") and node.stored.about and node.stored.text:
         words = Truncator(node.stored.text).chars(MAX_TEXT_LENGTH)
         return marking.mark_texts("", words) if node.change == "added" else marking.mark_texts(words, "")
@@ -115,10 +115,10 @@ def _describe(node: Node, sheet: Sheet) -> SafeString:
         return escape("kept")
     if node.spec.name == "sha256":
         return escape("another file")
-    old, new = marking.format_sides(node, sheet)
+    old, new = marking.format_sides(node, view)
     is_url = node.spec.name in ("url", "token_endpoint", "location")
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
-        return marking.mark_change(node, sheet)
+        return marking.mark_change(node, view)
     if old and new and node.spec.kind == "code" and node.spec.language != "markdown":
         return escape("changed")
     if old and new:

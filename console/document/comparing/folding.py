@@ -7,33 +7,33 @@ from django.utils.safestring import SafeString
 
 from console.document.chapters import Chapter
 from console.document.compared_nodes import has_changes
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.note_places import find_chapter
-from console.document.sheet import Sheet
 
 MAX_NAMED = 5
 _FOLDED = re.compile(r"<folded>([^<]*)</folded>\s*")
 _RUN_OF_FOLDED = re.compile(rf"(?:{_FOLDED.pattern})+")
 
 
-def is_folded(sheet: Sheet, block: Node) -> bool:
-    if sheet.before is None or has_changes(block) or block.address in sheet.addresses_with_remarks:
+def is_folded(view: DocumentView, block: Node) -> bool:
+    if view.before is None or has_changes(block) or block.address in view.addresses_with_remarks:
         return False
-    return not _is_unfolded(sheet, find_chapter(block))
+    return not _is_unfolded(view, find_chapter(block))
 
 
-def is_chapter_folded(sheet: Sheet, chapter: Chapter) -> bool:
-    if sheet.before is None or _is_unfolded(sheet, chapter):
+def is_chapter_folded(view: DocumentView, chapter: Chapter) -> bool:
+    if view.before is None or _is_unfolded(view, chapter):
         return False
-    nodes = [sheet.root[section] for section in chapter.sections if section != "notes"]
-    nodes += [note for note in sheet.root["notes"] if find_chapter(note) == chapter]
+    nodes = [view.root[section] for section in chapter.sections if section != "notes"]
+    nodes += [note for note in view.root["notes"] if find_chapter(note) == chapter]
     if any(node.change or node.moved_from for node in nodes):
         return False
-    return all(find_chapter(sheet.root.descend(address)) != chapter for address in sheet.addresses_with_remarks)
+    return all(find_chapter(view.root.descend(address)) != chapter for address in view.addresses_with_remarks)
 
 
-def _is_unfolded(sheet: Sheet, chapter: Chapter) -> bool:
-    return "all" in sheet.unfolded or chapter.name in sheet.unfolded
+def _is_unfolded(view: DocumentView, chapter: Chapter) -> bool:
+    return "all" in view.unfolded or chapter.name in view.unfolded
 
 
 def draw_placeholder(block: Node) -> SafeString:
@@ -46,21 +46,21 @@ def draw_placeholder(block: Node) -> SafeString:
     return format_html("<folded>{}</folded>", block.block_title)
 
 
-def join_placeholders(html: str, sheet: Sheet, chapter: Chapter) -> SafeString:
-    if sheet.before is None:
+def join_placeholders(html: str, view: DocumentView, chapter: Chapter) -> SafeString:
+    if view.before is None:
         return SafeString(html)
 
     def join_run(run: re.Match[str]) -> str:
         titles = _FOLDED.findall(run[0])
         rest = f" and {len(titles) - MAX_NAMED} more" if len(titles) > MAX_NAMED else ""
-        return draw_line(sheet, chapter, SafeString(", ".join(titles[:MAX_NAMED]) + rest))
+        return draw_line(view, chapter, SafeString(", ".join(titles[:MAX_NAMED]) + rest))
 
     return SafeString(_RUN_OF_FOLDED.sub(join_run, html))
 
 
-def draw_line(sheet: Sheet, chapter: Chapter, titles: str) -> SafeString:
+def draw_line(view: DocumentView, chapter: Chapter, titles: str) -> SafeString:
     """A comparison inside another page has only its changes."""
-    if not sheet.own_url:
+    if not view.own_url:
         return SafeString()
     line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'
-    return format_html(line, sheet.own_url, chapter.name, titles)
+    return format_html(line, view.own_url, chapter.name, titles)

@@ -11,8 +11,8 @@ from django.utils.safestring import SafeString
 
 from console.changes import lines, words
 from console.changes.html import LineBudget
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
-from console.document.sheet import Sheet
 from console.document.wording import format_value
 from console.text import highlight
 from registry.design.record.field_names import spell_path
@@ -22,13 +22,13 @@ MIN_WORDS = 4
 _URL = re.compile(r"\w+://\S+")
 
 
-def format_sides(node: Node, sheet: Sheet) -> tuple[str, str]:
+def format_sides(node: Node, view: DocumentView) -> tuple[str, str]:
     """Return the old and the new value in words. Where those are equal, the stored values tell them apart."""
-    new = format_value(node, sheet.names)
+    new = format_value(node, view.names)
     if node.change == "removed":
         return new, ""
     earlier = node.earlier_self
-    old = format_value(earlier, sheet.names)
+    old = format_value(earlier, view.names)
     if old == new and node.spec.name == "about":
         return spell_path(earlier.stored), spell_path(node.stored)
     if old == new:
@@ -36,14 +36,14 @@ def format_sides(node: Node, sheet: Sheet) -> tuple[str, str]:
     return old, new
 
 
-def mark_change(node: Node, sheet: Sheet) -> SafeString:
-    old, new = format_sides(node, sheet)
+def mark_change(node: Node, view: DocumentView) -> SafeString:
+    old, new = format_sides(node, view)
     if node.spec.kind == "code":
-        return _mark_code(old, new, node.spec.language, sheet)
+        return _mark_code(old, new, node.spec.language, view)
     if _URL.fullmatch(old) and _URL.fullmatch(new):
         return _mark_urls(old, new)
     is_prose = node.spec.kind in ("prose", "line") and min(len(old.split()), len(new.split())) >= MIN_WORDS
-    if is_prose and not node.spec.is_duration and (runs := words.compare(old, new, sheet.comparing_budget)):
+    if is_prose and not node.spec.is_duration and (runs := words.compare(old, new, view.comparing_budget)):
         return words.render(runs, "del", "ins")
     return mark_texts(old, new)
 
@@ -75,7 +75,7 @@ def _mark_urls(old: str, new: str) -> SafeString:
     return format_html('<span class="changed-url">{}</span>', mark_texts(*sides))
 
 
-def _mark_code(old: str, new: str, language: str, sheet: Sheet) -> SafeString:
+def _mark_code(old: str, new: str, language: str, view: DocumentView) -> SafeString:
     if not old or not new:
         code = old or new
         if language != "markdown":
@@ -86,5 +86,5 @@ def _mark_code(old: str, new: str, language: str, sheet: Sheet) -> SafeString:
     if language == "json" and len(set(lines.format_json_pair(old, new))) == 1:
         # Only the layout or the order of keys differs, so the texts are compared as they were typed.
         language = ""
-    hunks = lines.build_hunks(old, new, language, sheet.comparing_budget)
-    return lines.render(hunks, budget=sheet.comparing_budget, room=LineBudget(sys.maxsize))
+    hunks = lines.build_hunks(old, new, language, view.comparing_budget)
+    return lines.render(hunks, budget=view.comparing_budget, room=LineBudget(sys.maxsize))

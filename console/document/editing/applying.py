@@ -5,7 +5,7 @@ from console.document.editing import actions, texts
 from console.document.editing.workspace import Workspace
 from console.document.inputs import typed_values
 from console.document.inputs.edits import Edit, Outcome
-from console.document.version_sheet import VersionSheet
+from console.document.version_view import VersionView
 from console.integration import discussion
 from registry.design import secret_text
 from registry.design.record.findings import InvalidRecord
@@ -17,8 +17,8 @@ from registry.services.validation import is_storable
 from registry.support.errors import Conflict, DomainError
 
 
-def apply_edit(sheet: VersionSheet, edit: Edit) -> tuple[VersionSheet, Outcome]:
-    """Return the sheet of the version that the edit has left. A refusal changes nothing, and hands all text back."""
+def apply_edit(view: VersionView, edit: Edit) -> tuple[VersionView, Outcome]:
+    """Return the view of the version that the edit has left. A refusal changes nothing, and hands all text back."""
     entry = DraftEdit(key=edit.key, window=edit.window, turn=edit.turn)
     if edit.verb in (DraftEdit.Kind.UNDO, DraftEdit.Kind.REDO):
         entry.kind = edit.verb
@@ -26,7 +26,7 @@ def apply_edit(sheet: VersionSheet, edit: Edit) -> tuple[VersionSheet, Outcome]:
 
     def change(revision: Revision) -> Draft:
         nonlocal outcome
-        work = Workspace(revision, edit, sheet.user)
+        work = Workspace(revision, edit, view.user)
         _run(work)
         outcome = work.outcome
         entry.place = edit.place or outcome.focus or next(iter(outcome.saved), "")
@@ -34,12 +34,12 @@ def apply_edit(sheet: VersionSheet, edit: Edit) -> tuple[VersionSheet, Outcome]:
         return work.draft
 
     try:
-        revision = editing.apply(sheet.integration, change, entry, by=sheet.user)
+        revision = editing.apply(view.integration, change, entry, by=view.user)
     except (UnreadableText, InvalidRecord) as error:
-        return sheet, _refuse(edit, typed_values.describe_error(error))
+        return view, _refuse(edit, typed_values.describe_error(error))
     except DomainError as error:
-        return sheet, _refuse(edit, discussion.describe_error(error, "record").strip())
-    return page.continue_with(sheet, revision), outcome or _repeat_outcome(entry, edit)
+        return view, _refuse(edit, discussion.describe_error(error, "record").strip())
+    return page.continue_with(view, revision), outcome or _repeat_outcome(entry, edit)
 
 
 def _repeat_outcome(entry: DraftEdit, edit: Edit) -> Outcome:

@@ -11,7 +11,7 @@ from console.document import old_addresses, page
 from console.document.block_form import BlockForm, read_posted_form
 from console.document.editing.applying import apply_edit
 from console.document.inputs.edits import Edit, Outcome
-from console.document.version_sheet import VersionSheet
+from console.document.version_view import VersionView
 from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.requests import PageRequest, View
 from registry.access import permissions
@@ -26,37 +26,37 @@ class CommandForm(ActionForm):
     """Of a new note."""
 
 
-def _load_sheet(request: PageRequest, slug: str) -> VersionSheet:
-    sheet = page.load_newest(request, slug)
-    permissions.require_writer(sheet.user, sheet.integration)
-    return sheet
+def _load_view(request: PageRequest, slug: str) -> VersionView:
+    view = page.load_newest(request, slug)
+    permissions.require_writer(view.user, view.integration)
+    return view
 
 
 @require_POST
 def save_block(request: PageRequest, slug: str) -> HttpResponse:
     """Save the values that can be read, and then do what the button says."""
-    sheet = _load_sheet(request, slug)
-    posted = read_posted_form(request.POST, sheet.version.revision)
+    view = _load_view(request, slug)
+    posted = read_posted_form(request.POST, view.version.revision)
     if request.htmx:
         return old_addresses.refuse_script(request, slug)
     if posted is None:
-        return _refuse_incomplete(sheet)
+        return _refuse_incomplete(view)
     block_place, edit = posted
-    sheet, outcome = apply_edit(sheet, edit)
+    view, outcome = apply_edit(view, edit)
     is_complete = not outcome.unsaved and not outcome.refusal
-    if is_complete and (edit.verb in ("done", "explain", *WORDS) or sheet.root.find_by_id(block_place) is None):
-        return _go_back(sheet, block_place, outcome)
+    if is_complete and (edit.verb in ("done", "explain", *WORDS) or view.root.find_by_id(block_place) is None):
+        return _go_back(view, block_place, outcome)
     if is_complete and outcome.focus:
         block_place = outcome.focus
-    sheet.form = BlockForm.open(sheet.version.revision, block_place, sheet.names)
+    view.form = BlockForm.open(view.version.revision, block_place, view.names)
     stray_texts = outcome.unsaved
-    if sheet.form:
-        sheet.form.show_outcome(outcome)
-        stray_texts = [unsaved for unsaved in outcome.unsaved if unsaved not in sheet.form.unsaved.values()]
-    sheet.stray_texts = [(unsaved.message, unsaved.text) for unsaved in stray_texts]
+    if view.form:
+        view.form.show_outcome(outcome)
+        stray_texts = [unsaved for unsaved in outcome.unsaved if unsaved not in view.form.unsaved.values()]
+    view.stray_texts = [(unsaved.message, unsaved.text) for unsaved in stray_texts]
     if outcome.refusal:
-        sheet.stray_texts.append((outcome.refusal, edit.text))
-    return page.render_page(sheet, status=_choose_status(outcome))
+        view.stray_texts.append((outcome.refusal, edit.text))
+    return page.render_page(view, status=_choose_status(outcome))
 
 
 def _choose_status(outcome: Outcome) -> int:
@@ -74,40 +74,40 @@ def build_command_view(verb: str) -> View:
 
     @require_POST
     def run_command(request: PageRequest, slug: str) -> HttpResponse:
-        sheet, typed = _load_sheet(request, slug), CommandForm.read(request)
+        view, typed = _load_view(request, slug), CommandForm.read(request)
         if request.htmx:
             return old_addresses.refuse_script(request, slug)
         text = "\n".join(typed["text"])
         try:
             edit = Edit(verb=verb, place=typed["at"], text=text)
         except ValidationError:
-            return _refuse_incomplete(sheet)
+            return _refuse_incomplete(view)
         if typed["chapter"]:
             edit.text = f"{typed['chapter']}\n{edit.text}"
-        sheet, outcome = apply_edit(sheet, edit)
+        view, outcome = apply_edit(view, edit)
         if not outcome.refusal:
-            return _go_back(sheet, outcome.focus or edit.place, outcome)
+            return _go_back(view, outcome.focus or edit.place, outcome)
         if typed["chapter"]:
-            sheet.stray_texts = [(outcome.refusal, text)]
+            view.stray_texts = [(outcome.refusal, text)]
         else:
             messages.error(request, outcome.refusal)
-        sheet.refused_line = {"place": edit.place, "text": edit.text, "message": outcome.refusal}
-        return page.render_page(sheet, status=400)
+        view.refused_line = {"place": edit.place, "text": edit.text, "message": outcome.refusal}
+        return page.render_page(view, status=400)
 
     return run_command
 
 
-def _go_back(sheet: VersionSheet, place: str, outcome: Outcome) -> HttpResponse:
-    block = sheet.root.find_nearest_by_id(place).find_block()
+def _go_back(view: VersionView, place: str, outcome: Outcome) -> HttpResponse:
+    block = view.root.find_nearest_by_id(place).find_block()
     if outcome.remarks:
-        messages.info(sheet.request, " ".join(outcome.remarks))
+        messages.info(view.request, " ".join(outcome.remarks))
     if outcome.opens:
-        return redirect(f"{sheet.url}?edit={block.fragment}")
+        return redirect(f"{view.url}?edit={block.fragment}")
     if outcome.remarks:
-        return redirect(sheet.url)
-    return redirect(f"{sheet.url}#block-{block.address}")
+        return redirect(view.url)
+    return redirect(f"{view.url}#block-{block.address}")
 
 
-def _refuse_incomplete(sheet: VersionSheet) -> HttpResponse:
-    messages.error(sheet.request, drafts.INCOMPLETE)
-    return page.render_page(sheet, status=400)
+def _refuse_incomplete(view: VersionView) -> HttpResponse:
+    messages.error(view.request, drafts.INCOMPLETE)
+    return page.render_page(view, status=400)

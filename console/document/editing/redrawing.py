@@ -13,7 +13,7 @@ from console.document.blocks.listing import BLOCKS
 from console.document.inputs.edits import PlaceId
 from console.document.nodes import Node
 from console.document.reading import contents, diagrams, rendering
-from console.document.version_sheet import VersionSheet
+from console.document.version_view import VersionView
 from registry.design.writing.identities import to_pattern
 from registry.services.authoring import draft_history
 
@@ -41,52 +41,52 @@ class PageState(BaseModel):
     wants_diagram: bool = False
 
 
-def redraw(sheet: VersionSheet, state: PageState) -> dict[str, Any]:
-    if state.form and sheet.is_editable and sheet.root.find_by_id(state.form):
-        _open_form(sheet, state)
-    places = _list_changed_places(sheet, state.version)
+def redraw(view: VersionView, state: PageState) -> dict[str, Any]:
+    if state.form and view.is_editable and view.root.find_by_id(state.form):
+        _open_form(view, state)
+    places = _list_changed_places(view, state.version)
     if places is None or any(_reaches_far(place) for place in places):
-        return {"page": page.render_content(sheet)}
-    for place in state.remarks.keys() | sheet.remark_checksums.keys():
-        if state.remarks.get(place) != sheet.remark_checksums.get(place):
+        return {"page": page.render_content(view)}
+    for place in state.remarks.keys() | view.remark_checksums.keys():
+        if state.remarks.get(place) != view.remark_checksums.get(place):
             places.add(place)
     blocks: dict[str, Node] = {}
     for place in sorted(places.union(state.blocks)):
-        changed_block = sheet.find_drawn_block(sheet.root.find_nearest_by_id(place))
+        changed_block = view.find_drawn_block(view.root.find_nearest_by_id(place))
         for block in changed_block.block.list_showing_blocks(changed_block, place):
             blocks[block.id] = block
-            blocks.update((note.id, note) for note in sheet.placed_notes.by_block.get(block, ()))
+            blocks.update((note.id, note) for note in view.placed_notes.by_block.get(block, ()))
     parts = [
-        render_to_string("console/document/tallies.html", {"sheet": sheet}),
-        render_to_string("console/document/discussion.html", sheet.page_context | {"sheet": sheet}),
+        render_to_string("console/document/tallies.html", {"view": view}),
+        render_to_string("console/document/discussion.html", view.page_context | {"view": view}),
     ]
     if any(to_pattern(place) == "contracts.*.errors.*" for place in places):
-        parts.append(render_to_string("console/document/contents.html", {"contents": contents.list_entries(sheet)}))
-    for contract in {sheet.root.find_nearest_by_id(place).contract for place in places if ".headers." in place}:
+        parts.append(render_to_string("console/document/contents.html", {"contents": contents.list_entries(view)}))
+    for contract in {view.root.find_nearest_by_id(place).contract for place in places if ".headers." in place}:
         parts.append(render_to_string("console/document/operations_head.html", {"contract": contract}))
     if state.wants_diagram:
-        parts.append(diagrams.render_diagram(sheet, "topology"))
+        parts.append(diagrams.render_diagram(view, "topology"))
     return {
-        "version": presence.describe_state(sheet.integration),
-        "blocks": {place: rendering.render_block(sheet, block) for place, block in blocks.items()},
+        "version": presence.describe_state(view.integration),
+        "blocks": {place: rendering.render_block(view, block) for place, block in blocks.items()},
         "parts": parts,
     }
 
 
-def _open_form(sheet: VersionSheet, state: PageState) -> None:
-    sheet.form = BlockForm.open(sheet.version.revision, state.form, sheet.names)
-    if sheet.form:
-        sheet.form.focus = None
-        sheet.form.added = {node for node in sheet.form.node.walk_block() if node.id in state.added}
+def _open_form(view: VersionView, state: PageState) -> None:
+    view.form = BlockForm.open(view.version.revision, state.form, view.names)
+    if view.form:
+        view.form.focus = None
+        view.form.added = {node for node in view.form.node.walk_block() if node.id in state.added}
 
 
-def _list_changed_places(sheet: VersionSheet, page_version: str) -> set[str] | None:
+def _list_changed_places(view: VersionView, page_version: str) -> set[str] | None:
     """Return None if the history doesn't say what has changed."""
-    revision = sheet.version.revision
-    if page_version == presence.describe_state(sheet.integration):
+    revision = view.version.revision
+    if page_version == presence.describe_state(view.integration):
         return set()
     version_match = re.match(rf"draft {revision.pk} ([0-9]{{1,9}}) ", page_version)
-    if not version_match or not sheet.is_editable or not sheet.is_draft or revision.has_lost_identities:
+    if not version_match or not view.is_editable or not view.is_draft or revision.has_lost_identities:
         return None
     if not 0 < revision.edit_count - int(version_match[1]) <= MAX_MISSED_EDITS:
         return None

@@ -24,19 +24,19 @@ class Batch(BaseModel):
 @require_POST
 def receive_edits(request: PageRequest, slug: str) -> HttpResponse:
     """Apply the edits in their order. Answer with their outcomes, and with what the page no longer shows rightly."""
-    sheet = page.load_newest(request, slug)
-    if not sheet.may_edit:
+    view = page.load_newest(request, slug)
+    if not view.may_edit:
         return JsonResponse({"state": "refused", "message": "You may no longer edit this record."}, status=403)
     batch = _read_batch(request)
     if batch is None:
         return JsonResponse({"state": "refused", "message": drafts.INCOMPLETE}, status=400)
     outcomes = []
     for edit in batch.edits:
-        sheet, outcome = apply_edit(sheet, edit)
+        view, outcome = apply_edit(view, edit)
         outcomes.append(outcome.model_dump())
         if outcome.opens:
-            sheet.unfolded = [*sheet.unfolded, outcome.focus]
-    return JsonResponse({"outcomes": outcomes, **redraw(sheet, batch.page)})
+            view.unfolded = [*view.unfolded, outcome.focus]
+    return JsonResponse({"outcomes": outcomes, **redraw(view, batch.page)})
 
 
 def _read_batch(request: PageRequest) -> Batch | None:
@@ -52,9 +52,9 @@ def _read_batch(request: PageRequest) -> Batch | None:
 @require_safe
 def suggest_names(request: PageRequest, slug: str) -> HttpResponse:
     """Return the names of a `?kind=` that a field suggests. Operations are those of the contract around `?place=`."""
-    sheet = page.load_newest(request, slug)
-    permissions.require_writer(sheet.user, sheet.integration)
-    kind, node = request.GET.get("kind", "topics"), sheet.root.find_nearest_by_id(request.GET.get("place", ""))
+    view = page.load_newest(request, slug)
+    permissions.require_writer(view.user, view.integration)
+    kind, node = request.GET.get("kind", "topics"), view.root.find_nearest_by_id(request.GET.get("place", ""))
     if kind not in ("systems", "teams", "environments", "topics", "brokers", "operations"):
         raise Http404(kind)
-    return JsonResponse({"names": list(sheet.names.list_options(kind, node))})
+    return JsonResponse({"names": list(view.names.list_options(kind, node))})

@@ -8,12 +8,12 @@ from bs4 import BeautifulSoup
 from bs4.element import PageElement, Tag
 from django.template.loader import render_to_string
 
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.note_places import find_explained_block
 from console.document.printing.texts import has_class, is_for_screen, read_runs, write_table
 from console.document.reading.assembling import draw_document
 from console.document.reading.diagrams import draw_svg
-from console.document.sheet import Sheet
 from console.text.highlight import format_code
 from registry.design.definitions.bodies import WITH_JSON, get_body
 from registry.design.record import DesignRecord
@@ -43,24 +43,24 @@ LINE_HEIGHT_MM = 5
 def write_chapters(
     record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str]
 ) -> Iterator[Block]:
-    sheet = Sheet(record)
-    sheet.is_on_paper = True
-    page = BeautifulSoup(render_to_string("console/document/chapters.html", draw_document(sheet)), "html.parser")
+    view = DocumentView(record)
+    view.is_on_paper = True
+    page = BeautifulSoup(render_to_string("console/document/chapters.html", draw_document(view)), "html.parser")
     bodies = BodyWriter(record, type_names)
-    yield from _PageWriter(sheet, files, bodies).write_children(page, sheet.root)
+    yield from _PageWriter(view, files, bodies).write_children(page, view.root)
     yield from bodies.write_appendix()
 
 
 class _PageWriter:
     """`node` is always the block of the record in which an element stands, or the root."""
 
-    def __init__(self, sheet: Sheet, files: Mapping[str, bytes], bodies: BodyWriter) -> None:
-        self.sheet = sheet
+    def __init__(self, view: DocumentView, files: Mapping[str, bytes], bodies: BodyWriter) -> None:
+        self.view = view
         self.bodies = bodies
-        self.purpose = Note(text=sheet.record.overview.purpose)
-        self.notes = NoteWriter([*sheet.record.notes, self.purpose], files)
+        self.purpose = Note(text=view.record.overview.purpose)
+        self.notes = NoteWriter([*view.record.notes, self.purpose], files)
         self.heading_level = 1
-        self.last_block = sheet.root
+        self.last_block = view.root
 
     def write_children(self, parent: Tag, node: Node) -> Iterator[Block]:
         stresses_values = node.is_block and node.block.is_row
@@ -74,7 +74,7 @@ class _PageWriter:
 
     def _write_element(self, element: Tag, node: Node) -> Iterator[Block]:
         if has_class(element, "doc-block"):
-            block = self.sheet.root.descend(str(element["id"]).removeprefix("block-"))
+            block = self.view.root.descend(str(element["id"]).removeprefix("block-"))
             if explained_block := find_explained_block(block):
                 yield from self._write_paragraph(element, block, explained_block)
             else:
@@ -86,9 +86,9 @@ class _PageWriter:
         elif element.name == "table":
             yield from write_table(element)
         elif has_class(element, "is-code"):
-            yield from self._write_source(self.sheet.root.descend(str(element["data-address"])))
+            yield from self._write_source(self.view.root.descend(str(element["data-address"])))
         elif has_class(element, "diagram"):
-            yield build_generated_diagram(draw_svg(self.sheet, str(element["id"]).removesuffix("-diagram")))
+            yield build_generated_diagram(draw_svg(self.view, str(element["id"]).removesuffix("-diagram")))
         elif has_class(element, "inline-facts"):
             for fact in element.find_all("span", recursive=False):
                 yield from self.write_children(fact, node)
@@ -117,7 +117,7 @@ class _PageWriter:
         blocks = list(self.write_children(element, node))
         if blocks and node.pattern in UNTITLED_BLOCKS:
             blocks.insert(0, build_heading(2, node.block_title))
-        if node in self.sheet.placed_notes.by_block:
+        if node in self.view.placed_notes.by_block:
             return _keep_with_next(blocks)
         if node.block.is_row:
             return [*_keep_with_next(blocks[:-1]), *blocks[-1:]]

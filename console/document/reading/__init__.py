@@ -1,1 +1,1 @@
-"""Draws the chapters, blocks, values and controls of a sheet."""
+"""Draws the chapters, blocks, values and controls of a view."""

@@ -1,4 +1,4 @@
-"""Puts the blocks of a sheet together, in the template's chapters."""
+"""Puts the blocks of a view together, in the template's chapters."""
 
 from dataclasses import dataclass
 
@@ -7,10 +7,10 @@ from django.utils.safestring import SafeString
 
 from console.document.chapters import CHAPTERS, Chapter
 from console.document.comparing import change_list, folding
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.reading import contents, rendering
 from console.document.reading.values import count_blanks
-from console.document.sheet import Sheet
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,28 +20,28 @@ class DrawnChapter:
     is_folded: bool = False
 
 
-def draw_document(sheet: Sheet) -> dict[str, object]:
+def draw_document(view: DocumentView) -> dict[str, object]:
     """Return the context for chapters.html, contents.html and change_list.html in console/document/."""
-    chapters = [_draw_chapter(sheet, chapter) for chapter in CHAPTERS]
-    leading_html = _draw_notes(sheet, sheet.placed_notes.leading)
+    chapters = [_draw_chapter(view, chapter) for chapter in CHAPTERS]
+    leading_html = _draw_notes(view, view.placed_notes.leading)
     return {
-        "sheet": sheet,
+        "view": view,
         "chapters": chapters,
         "blank_count": count_blanks(leading_html) + sum(count_blanks(chapter.html) for chapter in chapters),
-        "contents": contents.list_entries(sheet),
+        "contents": contents.list_entries(view),
         "leading_html": leading_html,
-        "listed_changes": change_list.list_changes(sheet),
+        "listed_changes": change_list.list_changes(view),
     }
 
 
-def _draw_chapter(sheet: Sheet, chapter: Chapter) -> DrawnChapter:
-    notes = sheet.placed_notes.by_chapter[chapter]
-    if folding.is_chapter_folded(sheet, chapter):
-        line = folding.draw_line(sheet, chapter, f"{chapter.number} {chapter.title}")
+def _draw_chapter(view: DocumentView, chapter: Chapter) -> DrawnChapter:
+    notes = view.placed_notes.by_chapter[chapter]
+    if folding.is_chapter_folded(view, chapter):
+        line = folding.draw_line(view, chapter, f"{chapter.number} {chapter.title}")
         return DrawnChapter(chapter, line, is_folded=True)
-    html = render_to_string(f"console/document/chapters/{chapter.name}.html", {"sheet": sheet, "root": sheet.root})
-    return DrawnChapter(chapter, folding.join_placeholders(html.strip() + _draw_notes(sheet, notes), sheet, chapter))
+    html = render_to_string(f"console/document/chapters/{chapter.name}.html", {"view": view, "root": view.root})
+    return DrawnChapter(chapter, folding.join_placeholders(html.strip() + _draw_notes(view, notes), view, chapter))
 
 
-def _draw_notes(sheet: Sheet, notes: list[Node]) -> SafeString:
-    return SafeString("".join(rendering.render_block(sheet, note) for note in notes))
+def _draw_notes(view: DocumentView, notes: list[Node]) -> SafeString:
+    return SafeString("".join(rendering.render_block(view, note) for note in notes))

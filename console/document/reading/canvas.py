@@ -13,7 +13,7 @@ from console.document.reading.drawing import Drawing
 
 @dataclass(slots=True)
 class Canvas:
-    """It lasts for one drawing of one block. The sheet and its nodes stay as they are."""
+    """It lasts for one drawing of one block. The view and its nodes stay as they are."""
 
     drawing: Drawing
     placed: set[Node] = field(default_factory=set)
@@ -27,7 +27,7 @@ class Canvas:
         """Draw a value or a table as the block's mode asks."""
         drawing, form = self.drawing, self.drawing.form
         self.placed.add(node)
-        if table_layouts.is_table(node) and (form or drawing.sheet.is_editable or node.is_stated):
+        if table_layouts.is_table(node) and (form or drawing.view.is_editable or node.is_stated):
             self.tables.append(node)
             return tables.draw_table(drawing, node, self.place, question)
         if form and node.is_typed:

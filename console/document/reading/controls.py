@@ -17,13 +17,13 @@ def draw_control(drawing: Drawing, node: Node, question: str, derived: str, *, h
         '<{0} class="slot" data-address="{1}"{2}>{3}</{0}>',
         "div" if node.spec.kind == "code" else "span",
         node.address,
-        values.draw_field_attributes(drawing.sheet, node),
+        values.draw_field_attributes(drawing.view, node),
         _draw_entry(drawing, node, question, derived, has_focus=has_focus),
     )
 
 
 def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, has_focus: bool) -> SafeString:
-    spec, names, address = node.spec, drawing.sheet.names, node.address
+    spec, names, address = node.spec, drawing.view.names, node.address
     text = names.write(node) if node.typed is None else node.typed
     custom_field = names.find_custom_field(node)
     description = describe_custom_field(node, custom_field) if custom_field else describe_field(node)

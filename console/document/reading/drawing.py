@@ -6,8 +6,8 @@ from typing import Any
 
 from console.document.block_form import BlockForm
 from console.document.compared_nodes import has_changes
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
-from console.document.sheet import Sheet
 from registry.design.record.contracts import CALL_PROTOCOLS
 
 MAX_OPEN_ITEMS = 10
@@ -16,7 +16,7 @@ MAX_OPEN_ITEMS = 10
 
 @dataclass(frozen=True)
 class Drawing:
-    sheet: Sheet
+    view: DocumentView
     node: Node
     form: BlockForm | None = None
 
@@ -31,7 +31,7 @@ class Drawing:
     @property
     def asks(self) -> bool:
         """Whether it shows what the template asks for, even where nothing is stated."""
-        return self.form is not None or self.sheet.is_draft
+        return self.form is not None or self.view.is_draft
 
     @property
     def protocol(self) -> str | None:
@@ -44,11 +44,11 @@ class Drawing:
             return False
         if self.node.answer or self.live_values or self.fallbacks:
             return False
-        return not (self.sheet.is_draft and self.is_asked_for)
+        return not (self.view.is_draft and self.is_asked_for)
 
     @property
     def is_asked_for(self) -> bool:
-        record = self.sheet.record
+        record = self.view.record
         match self.node.block.asked_for:
             case "calls":
                 return self.protocol in CALL_PROTOCOLS
@@ -78,7 +78,7 @@ class Drawing:
     def may_use_sdk(self) -> bool:
         """Another company's calls don't follow the rules of our SDKs."""
         contract = self.node.contract
-        return contract is not None and contract.stored.consumer not in self.sheet.names.external_systems
+        return contract is not None and contract.stored.consumer not in self.view.names.external_systems
 
     @cached_property
     def fallbacks(self) -> str:
@@ -88,20 +88,20 @@ class Drawing:
     @cached_property
     def shows_everything(self) -> bool:
         """A review never folds a change, and in a first version everything is one."""
-        sheet = self.sheet
-        if self.form or sheet.is_on_paper or (sheet.is_for_review and sheet.before is None) or has_changes(self.node):
+        view = self.view
+        if self.form or view.is_on_paper or (view.is_for_review and view.before is None) or has_changes(self.node):
             return True
-        return self.node.address in sheet.addresses_with_remarks
+        return self.node.address in view.addresses_with_remarks
 
     @property
     def is_unfolded(self) -> bool:
         """Whether an operation is drawn open, even if it has no blanks."""
-        has_findings = self.node.address in self.sheet.findings_by_block
+        has_findings = self.node.address in self.view.findings_by_block
         return self.shows_everything or has_findings or self._is_wished()
 
     def _is_wished(self) -> bool:
         node = self.node
-        for wish in self.sheet.unfolded:
+        for wish in self.view.unfolded:
             if wish in ("all", node.id, node.id.rpartition(".")[0]) or wish.startswith(node.pointer):
                 return True
         return False
@@ -115,24 +115,24 @@ class Drawing:
                 is_offered = self.form is not None and child in self.form.added
                 shows[child.spec.name] = self.asks or child.is_stated
                 has[child.spec.name] = child.is_stated and not child.answer and not is_offered
-        context = {"drawing": self, "sheet": self.sheet, "node": self.node, "form": self.form, "asks": self.asks}
-        return context | {"shows": shows, "has": has, "line": ""} | self.sheet.page_context
+        context = {"drawing": self, "view": self.view, "node": self.node, "form": self.form, "asks": self.asks}
+        return context | {"shows": shows, "has": has, "line": ""} | self.view.page_context
 
     @cached_property
     def is_folded(self) -> bool:
-        if self.node in self.sheet.folded_contracts:
+        if self.node in self.view.folded_contracts:
             return True
         items = self.node.parent
         if self.form or not items or not self.node.block.folds_in_long_list or len(items.children) <= MAX_OPEN_ITEMS:
             return False
-        if self.node.change or self.node.moved_from or self.sheet.is_on_paper:
+        if self.node.change or self.node.moved_from or self.view.is_on_paper:
             return False
         return not self._is_wished()
 
     @cached_property
     def live_values(self) -> list[tuple[Node, str]]:
         """The values that services are served differently, each with what they get."""
-        sentences = self.sheet.live_values
+        sentences = self.view.live_values
         if not any(address.startswith(self.node.address) for address in sentences):
             return []
         return [(node, sentences[node.address]) for node in self.node.walk_block() if node.address in sentences]

@@ -6,10 +6,10 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString
 
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.reading.canvas import Canvas
 from console.document.reading.drawing import Drawing
-from console.document.sheet import Sheet
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Finding, Severity
@@ -20,26 +20,26 @@ from registry.design.writing.identities import is_within
 _ABSENCE_RULES = frozenset(requirement.code for requirement in REQUIREMENTS)
 
 
-def render_threads(sheet: Sheet, block: Node) -> SafeString:
-    threads, pending = sheet.threads_by_block.get(block.address), sheet.pending_by_block.get(block.address)
+def render_threads(view: DocumentView, block: Node) -> SafeString:
+    threads, pending = view.threads_by_block.get(block.address), view.pending_by_block.get(block.address)
     if not threads and not pending:
         return SafeString()
-    context = sheet.page_context | {"sheet": sheet, "threads": threads, "pending": pending}
+    context = view.page_context | {"view": view, "threads": threads, "pending": pending}
     return render_to_string("console/document/threads.html", context)
 
 
 def render_margin(canvas: Canvas) -> SafeString:
     drawing = canvas.drawing
-    sheet, address = drawing.sheet, drawing.node.address
-    if drawing.node in sheet.folded_contracts:
-        return _count_remarks(sheet, address)
+    view, address = drawing.view, drawing.node.address
+    if drawing.node in view.folded_contracts:
+        return _count_remarks(view, address)
     findings, needed = [], []
     lacks_events = False
     for node, finding in _list_findings(drawing):
-        is_empty_table = node in canvas.tables and not node.children and sheet.is_draft
+        is_empty_table = node in canvas.tables and not node.children and view.is_draft
         is_blank = is_empty_table or node.address in canvas.blank_addresses or _follows_blank(node, canvas)
         is_about_blank = finding.code in _ABSENCE_RULES and is_blank
-        if finding.code == "topics-missing" and not finding.is_checklist and sheet.is_draft and not sheet.record.events:
+        if finding.code == "topics-missing" and not finding.is_checklist and view.is_draft and not view.record.events:
             lacks_events = True
         elif not is_about_blank or finding.severity == Severity.WARNING:
             findings.append((node, finding))
@@ -47,15 +47,15 @@ def render_margin(canvas: Canvas) -> SafeString:
             needed.append(node)
     remarks = {
         "live_values": drawing.live_values,
-        "behind": address == "overview" and sheet.environments_behind,
-        "contacts": address == "parties" and sheet.changed_contacts,
-        "lacks_results": _lacks_results(sheet, drawing.node),
+        "behind": address == "overview" and view.environments_behind,
+        "contacts": address == "parties" and view.changed_contacts,
+        "lacks_results": _lacks_results(view, drawing.node),
         "findings": findings,
         "needed": needed,
         "lacks_events": lacks_events,
-        "consequences": sheet.consequences_by_block.get(address),
-        "effects": sheet.effects_by_block.get(address),
-        "estimates": drawing.node.contract and sheet.estimates_by_block.get(address),
+        "consequences": view.consequences_by_block.get(address),
+        "effects": view.effects_by_block.get(address),
+        "estimates": drawing.node.contract and view.estimates_by_block.get(address),
     }
     if not any(remarks.values()):
         return SafeString()
@@ -69,26 +69,26 @@ def _follows_blank(node: Node, canvas: Canvas) -> bool:
     return bool(canvas.blank_addresses) and not canvas.drawing.node.is_stated
 
 
-def _lacks_results(sheet: Sheet, block: Node) -> bool:
+def _lacks_results(view: DocumentView, block: Node) -> bool:
     if not block.block.has_test_results or not documents.dump(block.stored):
         return False
-    return sheet.scenario_results == {}
+    return view.scenario_results == {}
 
 
 def _list_findings(drawing: Drawing) -> list[tuple[Node, Finding]]:
-    by_block, address = drawing.sheet.findings_by_block, drawing.node.address
+    by_block, address = drawing.view.findings_by_block, drawing.node.address
     findings = by_block.get(address, [])
     if drawing.form and (follower := drawing.node.block.find_follower(drawing.node)):
         return findings + [(node, finding) for node, finding in by_block.get(follower.address, []) if finding.repair]
     return findings
 
 
-def _count_remarks(sheet: Sheet, contract_address: str) -> SafeString:
+def _count_remarks(view: DocumentView, contract_address: str) -> SafeString:
     counts: Counter[tuple[str, str]] = Counter()
-    for address, findings in sheet.findings_by_block.items():
+    for address, findings in view.findings_by_block.items():
         if is_within(address, contract_address):
             counts.update((finding.severity, finding.severity) for _, finding in findings)
-    for address in sheet.live_values:
+    for address in view.live_values:
         if is_within(address, contract_address):
             counts["live", "live difference"] += 1
     remarks = [(kind, format_count(count, noun)) for (kind, noun), count in sorted(counts.items())]

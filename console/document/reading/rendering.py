@@ -10,27 +10,27 @@ from django.utils.safestring import SafeString
 from console.document.blocks.lists import ListBlock
 from console.document.compared_nodes import has_changes
 from console.document.comparing import folding
+from console.document.document_view import DocumentView
 from console.document.nodes import Node
 from console.document.note_places import find_explained_block
 from console.document.reading.canvas import Canvas
 from console.document.reading.drawing import Drawing
 from console.document.reading.margins import render_margin, render_threads
-from console.document.sheet import Sheet
 from registry.design.record.contracts import Protocol
 
 
-def render_block(sheet: Sheet, node: Node) -> SafeString:
-    if folding.is_folded(sheet, node):
+def render_block(view: DocumentView, node: Node) -> SafeString:
+    if folding.is_folded(view, node):
         return folding.draw_placeholder(node)
-    form = sheet.form if sheet.form and sheet.form.node.address == node.address else None
-    drawing = Drawing(sheet, form.node if form else node, form)
+    form = view.form if view.form and view.form.node.address == node.address else None
+    drawing = Drawing(view, form.node if form else node, form)
     canvas = Canvas(drawing)
     body = _render_body(canvas)
     margin = render_margin(canvas)
-    threads = render_threads(sheet, node)
+    threads = render_threads(view, node)
     if not body and not margin and not threads:
         return SafeString()
-    is_first_version = sheet.is_for_review and sheet.before is None
+    is_first_version = view.is_for_review and view.before is None
     classes = "doc-block"
     if drawing.is_unused or node.block.prompt:
         classes += " is-unused no-print"
@@ -38,7 +38,7 @@ def render_block(sheet: Sheet, node: Node) -> SafeString:
         classes += " is-paragraph"
         if explained_block.block.is_row:
             classes += " is-indented"
-    if sheet.is_editable and node.block.takes_paragraph:
+    if view.is_editable and node.block.takes_paragraph:
         body += SafeString('<div class="paragraph-forms" data-stays></div>')
     if form:
         classes += " is-open"
@@ -49,37 +49,37 @@ def render_block(sheet: Sheet, node: Node) -> SafeString:
         classes=classes,
         id=drawing.id,
         pointer=node.pointer,
-        attributes=_draw_attributes(sheet, node, is_change=is_first_version or has_changes(node)),
+        attributes=_draw_attributes(view, node, is_change=is_first_version or has_changes(node)),
         body=body,
         margin=margin,
         threads=threads,
     )
 
 
-def render_with_paragraphs(sheet: Sheet, node: Node) -> SafeString:
-    blocks = [node, *sheet.placed_notes.by_block.get(node, ())]
-    return SafeString("".join(render_block(sheet, block) for block in blocks))
+def render_with_paragraphs(view: DocumentView, node: Node) -> SafeString:
+    blocks = [node, *view.placed_notes.by_block.get(node, ())]
+    return SafeString("".join(render_block(view, block) for block in blocks))
 
 
-def _draw_attributes(sheet: Sheet, block: Node, *, is_change: bool) -> SafeString:
+def _draw_attributes(view: DocumentView, block: Node, *, is_change: bool) -> SafeString:
     attributes = SafeString()
     if is_change:
         attributes += SafeString(' tabindex="-1" data-change')
-    if sheet.has_fields and block.change != "removed":
+    if view.has_fields and block.change != "removed":
         attributes += format_html(' data-block="{}" data-title="{}"', block.id, block.block_path)
-    if checksum := sheet.remark_checksums.get(block.id):
+    if checksum := view.remark_checksums.get(block.id):
         attributes += format_html(' data-remarks="{}"', checksum)
     return attributes
 
 
 def _render_body(canvas: Canvas) -> SafeString:
     drawing = canvas.drawing
-    sheet, node = drawing.sheet, drawing.node
+    view, node = drawing.view, drawing.node
     context = drawing.context | {"canvas": canvas}
     if node.block.prompt:
         return _render_add_line(drawing, context)
     if drawing.is_unused:
-        if sheet.is_editable and drawing.fits_protocol:
+        if view.is_editable and drawing.fits_protocol:
             return render_to_string("console/document/unused.html", context)
         return SafeString()
     if drawing.is_folded:
@@ -96,19 +96,19 @@ def _render_body(canvas: Canvas) -> SafeString:
     earlier_focus = canvas.focus
     context["offered"] = [(child, canvas.place(child)) for child in offered]
     context["is_add_open"] = canvas.focus is not earlier_focus or any(child.is_stated for child in offered)
-    context["options"] = {kind: sheet.names.list_options(kind, node) for kind in sorted(canvas.option_kinds)}
+    context["options"] = {kind: view.names.list_options(kind, node) for kind in sorted(canvas.option_kinds)}
     return render_to_string("console/document/form.html", context)
 
 
 def _render_line(drawing: Drawing) -> SafeString:
     """A template would take longer for 200 of these than for the rest of the page."""
-    if not drawing.sheet.own_url:
+    if not drawing.view.own_url:
         return format_html('<p class="folded-line" id="{}">{}</p>', drawing.node.anchor, drawing.title)
     return format_html(
         '<p class="folded-line" id="{0}"><a href="{1}&amp;show={2}#{0}" data-unfolds>{3}</a> '
         '<span class="soft">{4}</span></p>',
         drawing.node.anchor,
-        drawing.sheet.own_url,
+        drawing.view.own_url,
         drawing.node.fragment,
         drawing.title,
         drawing.node.block.summarize(drawing.node),
@@ -116,13 +116,13 @@ def _render_line(drawing: Drawing) -> SafeString:
 
 
 def _render_add_line(drawing: Drawing, context: dict[str, Any]) -> SafeString:
-    sheet, node = drawing.sheet, drawing.node
-    if not sheet.is_editable or not drawing.fits_protocol or not node.block.template:
+    view, node = drawing.view, drawing.node
+    if not view.is_editable or not drawing.fits_protocol or not node.block.template:
         return SafeString()
     context["layout"] = f"console/document/blocks/{node.block.template}.html"
     assert isinstance(node.block, ListBlock)
     context["prompt"] = node.block.write_prompt(node)
-    context["options"] = partial(sheet.names.list_options, node.spec.name, node)
-    if sheet.refused_line.get("place") == node.id:
-        context["refused"] = sheet.refused_line
+    context["options"] = partial(view.names.list_options, node.spec.name, node)
+    if view.refused_line.get("place") == node.id:
+        context["refused"] = view.refused_line
     return render_to_string("console/document/add_line.html", context | {"protocols": get_args(Protocol)})

@@ -23,17 +23,17 @@ _ROW_BUTTONS = (("up", "up", "Move up"), ("down", "down", "Move down"), ("delete
 def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: str = "") -> SafeString:
     """`question` is that of the blank while the list is empty."""
     rows = list(items)
-    if items.pattern == "answers" and drawing.form is None and drawing.sheet.before is None:
+    if items.pattern == "answers" and drawing.form is None and drawing.view.before is None:
         # A program can save an answer beside its value. Only the value counts.
-        standing_answers = end_answers(drawing.sheet.record).answers
+        standing_answers = end_answers(drawing.view.record).answers
         rows = [row for row in rows if row.stored in standing_answers]
-    is_edited = drawing.form is not None or drawing.sheet.is_editable
+    is_edited = drawing.form is not None or drawing.view.is_editable
     if is_edited and len(rows) < MAX_LIST_LENGTH and not drawing.node.block.takes_files:
         rows.append(items.build_row(identity=NEW_ROW))
     # In a form, the columns that nobody uses appear while *Add* is open.
     classes_by_column = {}
     for column in table_layouts.list_columns(items):
-        is_asked_for = drawing.asks and drawing.node.block.asks_for_column(column.name, drawing.sheet.names)
+        is_asked_for = drawing.asks and drawing.node.block.asks_for_column(column.name, drawing.view.names)
         if is_asked_for or table_layouts.is_in_use(items, column):
             classes_by_column[column] = f"is-{column.name}"
         elif drawing.form:
@@ -59,7 +59,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
 
 
 def _has_results(drawing: Drawing) -> bool:
-    return not drawing.form and drawing.node.block.has_test_results and bool(drawing.sheet.scenario_results)
+    return not drawing.form and drawing.node.block.has_test_results and bool(drawing.view.scenario_results)
 
 
 def _draw_row(
@@ -74,16 +74,16 @@ def _draw_row(
         else:
             question = table_layouts.get_question(items, row, column)
             if drawing.asks:
-                question = drawing.node.block.ask(row, column.name, question, drawing.sheet.names)
+                question = drawing.node.block.ask(row, column.name, question, drawing.view.names)
         cells.append((classes, column.label, draw_value(row[column.name], question)))
     if _has_results(drawing):
-        context = {"title": row.stored.title, "result": (drawing.sheet.scenario_results or {}).get(row.stored.title)}
+        context = {"title": row.stored.title, "result": (drawing.view.scenario_results or {}).get(row.stored.title)}
         cells.append(
             ("", "Last result", "" if is_new else render_to_string("components/scenario_result.html", context))
         )
     if drawing.form and not is_new:
         cells.append(("row-buttons", "", draw_row_buttons(row)))
-    elif drawing.form or drawing.sheet.is_editable:
+    elif drawing.form or drawing.view.is_editable:
         # The script fills it while its table has the focus.
         cells.append(("row-buttons", "", ""))
     return format_html(

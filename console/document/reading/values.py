@@ -9,11 +9,11 @@ from django.utils.html import conditional_escape, escape, format_html
 from django.utils.safestring import SafeString
 
 from console.document.comparing import marking
+from console.document.document_view import DocumentView
 from console.document.nodes import NEW_ROW, Node
 from console.document.pickers import SAFE_TO_REPEAT
 from console.document.reading.drawing import Drawing
 from console.document.reading.field_descriptions import describe_custom_field, describe_field
-from console.document.sheet import Sheet
 from console.document.wording import format_value, format_waits
 from console.templatetags.notes import note_html
 
@@ -26,7 +26,7 @@ MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
 
 def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
     """`question` makes a missing value a blank of a draft. `derived` is what applies while it is missing."""
-    sheet, address = drawing.sheet, node.address
+    view, address = drawing.view, node.address
     classes = f"value is-{node.spec.kind}"
     if node.change and node.is_value:
         content = _draw_change(drawing, node)
@@ -40,7 +40,7 @@ def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = 
         content = _draw_content(drawing, node)
     elif derived:
         content = escape(derived)
-    elif question and sheet.is_draft:
+    elif question and view.is_draft:
         classes, content = "value is-blank", escape(question)
         if node.spec.kind in ("choice", "yesno"):
             classes += " has-choices"
@@ -58,7 +58,7 @@ def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = 
         node.fragment,
         address,
         content,
-        draw_field_attributes(sheet, node),
+        draw_field_attributes(view, node),
     )
 
 
@@ -67,12 +67,12 @@ def count_blanks(html: str) -> int:
     return len(_BLANK.findall(html))
 
 
-def draw_field_attributes(sheet: Sheet, node: Node) -> SafeString:
+def draw_field_attributes(view: DocumentView, node: Node) -> SafeString:
     """Return the value's place and its text as it is typed, from which the script makes a field."""
-    if not sheet.has_fields or not node.is_typed or node.change == "removed":
+    if not view.has_fields or not node.is_typed or node.change == "removed":
         return SafeString()
-    attributes = format_html(' data-place="{}" data-text="{}"', node.id, sheet.names.write(node))
-    if custom_field := sheet.names.find_custom_field(node):
+    attributes = format_html(' data-place="{}" data-text="{}"', node.id, view.names.write(node))
+    if custom_field := view.names.find_custom_field(node):
         attributes += format_html(' data-field="{}"', json.dumps(describe_custom_field(node, custom_field)))
     elif node.pattern == SAFE_TO_REPEAT:
         attributes += format_html(' data-field="{}"', json.dumps(describe_field(node)))
@@ -81,7 +81,7 @@ def draw_field_attributes(sheet: Sheet, node: Node) -> SafeString:
 
 def _draw_change(drawing: Drawing, node: Node) -> SafeString:
     """A note's source shows where its links lead, and the note itself how it reads."""
-    marks = marking.mark_change(node, drawing.sheet)
+    marks = marking.mark_change(node, drawing.view)
     if node.stored is None or node.change == "removed":
         return marks
     if node.spec.language == "markdown":
@@ -93,22 +93,22 @@ def _draw_change(drawing: Drawing, node: Node) -> SafeString:
 
 
 def _draw_content(drawing: Drawing, node: Node) -> SafeString:
-    if node.spec.kind == "code" and drawing.sheet.is_on_paper:
+    if node.spec.kind == "code" and drawing.view.is_on_paper:
         return SafeString()
     if node.spec.language == "markdown":
-        return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.stored_files))
+        return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.view.stored_files))
     if node.spec.kind == "code":
-        record = drawing.sheet.record
+        record = drawing.view.record
         is_large = len(record.contracts) > MAX_CONTRACTS_WITH_COLORED_SCHEMAS
         return render_to_string("console/document/code.html", {"node": node, "record": record, "is_large": is_large})
-    text = format_value(node, drawing.sheet.names)
+    text = format_value(node, drawing.view.names)
     content = conditional_escape(text)
     if _LONG_WORD.search(text):
         content = format_html('<span class="long-word">{}</span>', text)
     url = _find_link(drawing, node)
     if not url:
         return content
-    if drawing.sheet.is_editable:
+    if drawing.view.is_editable:
         link = '{0}<a class="opens no-print" href="{1}" rel="noreferrer" aria-label="Open {2}"></a>'
         return format_html(link, content, url, text)
     return format_html('<a href="{}" rel="noreferrer">{}</a>', url, content)
@@ -121,7 +121,7 @@ def _find_link(drawing: Drawing, node: Node) -> str:
     try:
         if name in block.pages:
             return reverse(block.pages[name], args=[node.stored])
-        if block.takes_files and name == "name" and node.parent and node.parent.stored in drawing.sheet.stored_files:
+        if block.takes_files and name == "name" and node.parent and node.parent.stored in drawing.view.stored_files:
             return reverse("attachment", args=[node.parent.stored.sha256, node.stored])
     except NoReverseMatch:
         pass

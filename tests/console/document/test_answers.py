@@ -8,10 +8,10 @@ from integration_registry import settings as sdk
 
 from console.document.blocks import policies
 from console.document.blocks.listing import build_tree
+from console.document.document_view import DocumentView
 from console.document.inputs import answers
 from console.document.reading.assembling import draw_document
 from console.document.reading.rendering import render_block
-from console.document.sheet import Sheet
 from registry.delivery.document import compile_settings
 from registry.design.record import addresses, documents
 from registry.design.record.answers import Answer
@@ -25,15 +25,15 @@ FULL = documents.parse(build_full_document() | {"answers": []})
 
 
 def draw_block(record, address, names):
-    sheet = Sheet(record)
-    sheet.names = names
-    return parse(render_block(sheet, sheet.root.descend(address).find_block()))
+    view = DocumentView(record)
+    view.names = names
+    return parse(render_block(view, view.root.descend(address).find_block()))
 
 
 @pytest.mark.slow
 def test_an_empty_field_shows_its_answer_and_nothing_else(db):
-    names, inventions = Sheet(FULL).names, {}
-    whole_page = "".join(chapter.html for chapter in draw_document(Sheet(FULL))["chapters"])  # type: ignore[attr-defined]
+    names, inventions = DocumentView(FULL).names, {}
+    whole_page = "".join(chapter.html for chapter in draw_document(DocumentView(FULL))["chapters"])  # type: ignore[attr-defined]
     # Labels and the small words of sentences may appear. Names, choices and numbers may not.
     known_words = set(re.findall(r"\w+", parse(whole_page).get_text(" ").lower())) | {"unnamed", "no"}
     for case in list_cases():

@@ -3,7 +3,7 @@
 import pytest
 
 from console.document.comparing.change_list import list_changes
-from console.document.sheet import Sheet
+from console.document.document_view import DocumentView
 from registry.services.authoring import revisions
 from tests.console.browsing import browse
 from tests.console.document.blocks import Window, load_revision
@@ -22,7 +22,7 @@ NOTE = "Refunds wait for a day. " * 10 + "Read [the runbook](https://wiki.exampl
 def test_a_change_in_a_long_note_is_quoted_and_a_link_is_no_wording(db, old, new, group, quotation):
     texts = (NOTE, NOTE.replace(old, new))
     before, after = (revisions.parse({"notes": [{"title": "Outages", "text": text}]}) for text in texts)
-    [change] = list_changes(Sheet(after, before))
+    [change] = list_changes(DocumentView(after, before))
     assert change.group == group
     assert quotation in change.difference
 
@@ -30,7 +30,7 @@ def test_a_change_in_a_long_note_is_quoted_and_a_link_is_no_wording(db, old, new
 def test_the_letters_that_differ_in_an_address_stand_out(db):
     contracts = [{"authentication": {"token_endpoint": f"https://{host}.example/"}} for host in ("mart", "rnart")]
     before, after = (revisions.parse({"contracts": [{"name": "shop", **contract}]}) for contract in contracts)
-    [change] = list_changes(Sheet(after, before))
+    [change] = list_changes(DocumentView(after, before))
     assert "<del>https://<b>m</b>art.example/</del> <ins>https://<b>rn</b>art.example/</ins>" in change.difference
 
 
@@ -60,7 +60,7 @@ def edit_and_compare(author, texts):
     window = Window(browse(author))
     for address, text in texts.items():
         assert window.type(address, text)["saved"]
-    return list_changes(Sheet(load_revision().record, before))
+    return list_changes(DocumentView(load_revision().record, before))
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 import pytest
 
 from console.document.blocks.listing import build_tree
+from console.document.document_view import DocumentView
 from console.document.inputs import typed_values
-from console.document.sheet import Sheet
 from registry.design.fields.specs import Spec, get_spec, get_specs
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.models import System
@@ -23,7 +23,7 @@ OPERATION = f"{CONTRACT}.operations[create-payment]"
 def type_into(address, typed):
     record = documents.parse(landscape.build_document(topics=[{"name": "a"}], monitoring={"metrics": [{"name": "a"}]}))
     node = build_tree(record).descend(address)
-    typed_values.read_text(node, typed, Sheet(record).names)
+    typed_values.read_text(node, typed, DocumentView(record).names)
     return node
 
 

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from django.template.loader import render_to_string
 
+from console.document.document_view import DocumentView
 from console.document.reading.assembling import draw_document
-from console.document.sheet import Sheet
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import SECTIONS, documents
 from registry.formats.importers import Folder
@@ -28,9 +28,9 @@ def remove_folded(page):
 
 
 def compare(before, after):
-    sheet = Sheet(documents.parse(after), documents.parse(before))
-    sheet.own_url = "?since=0"
-    context: dict[str, Any] = draw_document(sheet)
+    view = DocumentView(documents.parse(after), documents.parse(before))
+    view.own_url = "?since=0"
+    context: dict[str, Any] = draw_document(view)
     page = remove_folded(parse(render_to_string("console/document/compared.html", context)))
     assert context["listed_changes"]
     for change in context["listed_changes"]:

@@ -7,7 +7,7 @@ from django.utils import timezone
 from django.utils.html import strip_tags
 
 from console.document.comparing.marking import mark_change
-from console.document.sheet import Sheet
+from console.document.document_view import DocumentView
 from console.live import settings_table
 from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
@@ -78,8 +78,8 @@ def test_json_is_laid_out_and_coloured() -> None:
 
 def render_change(address: str, before: object, after: object) -> str:
     section, field = address.split(".")
-    sheet = Sheet(documents.parse({section: {field: after}}), documents.parse({section: {field: before}}))
-    return mark_change(sheet.root.descend(address), sheet)
+    view = DocumentView(documents.parse({section: {field: after}}), documents.parse({section: {field: before}}))
+    return mark_change(view.root.descend(address), view)
 
 
 @pytest.mark.parametrize(

@@ -30,8 +30,8 @@ ByBlock = dict[str, list[tuple[Node, Remark]]]
 """Remarks with their values, by the address of their block."""
 
 
-class Sheet:
-    """This class draws any record for reading. `VersionSheet` adds what only a stored version has."""
+class DocumentView:
+    """This class draws any record for reading. `VersionView` adds what only a stored version has."""
 
     form: BlockForm | None = None
     """The block that is open."""

@@ -60,7 +60,7 @@ class Group:
         return list(Counter(warning for record in self.records for warning in record.old_warnings).items())
 
 
-class SignSheet:
+class SigningList:
     def __init__(self, waiting: Sequence[WaitingRecord], entries: Sequence[ChangeSetEntry]) -> None:
         self.separate = [record for record in waiting if record.summary.has_files]
         self.records = [record for record in waiting if not record.summary.has_files]

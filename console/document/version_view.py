@@ -10,10 +10,10 @@ from django.urls import reverse
 
 from console.charts import call_durations
 from console.current_user import get_user
+from console.document.document_view import ByBlock, DocumentView
 from console.document.nodes import Node
 from console.document.offers import BlockOffer, find_offer
 from console.document.reading.live_values import LiveDifferences, load_differences
-from console.document.sheet import ByBlock, Sheet
 from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
@@ -32,7 +32,7 @@ OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 MAX_OPEN_CONTRACTS = 10
 
 
-class DiscussedSheet(Sheet):
+class DiscussedView(DocumentView):
     """A version with its comments, as in a review."""
 
     page = "review"
@@ -103,7 +103,7 @@ class DiscussedSheet(Sheet):
         return self.group_by_block(self.pending, lambda display: display.pointer)
 
 
-class VersionSheet(DiscussedSheet):
+class VersionView(DiscussedView):
     """A version in *Design*, with its findings and live values."""
 
     page = "design"
