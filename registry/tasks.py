@@ -134,6 +134,7 @@ def for_each_broker(list_brokers: Callable[[], list[int]], work: Callable[[int],
     return for_each(list_brokers, work, queue=queues.BROKERS, **options)
 
 
+# Collects dead letters. The names of tasks are released, because queued tasks outlive an upgrade.
 harvest = define(
     "harvest",
     for_each_broker(collecting.list_due_brokers, collecting.collect_all, name="collect", budget_s=240, overlaps=True),
@@ -222,7 +223,7 @@ take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
 sample_health = define("sample_health", sampling.sample)
 continue_searches = define("continue_searches", content_search.continue_searches)
 continue_change_sets = define("continue_change_sets", runs.continue_all)
-check_books = define("check_books", ledger.check, causes.recount_open)
+check_ledger = define("check_books", ledger.check, causes.recount_open)
 prune_outbox = define("prune_outbox", outbox.prune)
 prune_deliveries = define("prune_deliveries", deliveries.prune)
 prune_uploads = define("prune_uploads", uploads.prune, attachments.prune, previews.prune)

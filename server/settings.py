@@ -349,7 +349,7 @@ def schedule_every(seconds: float, task: str) -> dict[str, Any]:
 CELERY_BEAT_SCHEDULE = {
     "deliver the outbox": schedule_every(10.0, "deliver_outbox"),
     "end overrides and make scheduled releases": schedule_every(5.0, "keep_time"),
-    "take dead letters in": schedule_every(10.0, "harvest"),
+    "collect dead letters": schedule_every(10.0, "harvest"),
     "continue change sets": schedule_every(10.0, "continue_change_sets"),
     "continue searches in dead letters": schedule_every(10.0, "continue_searches"),
     "count how far consumers are behind": schedule_every(60.0, "count_consumer_lags"),

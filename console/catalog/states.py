@@ -58,7 +58,7 @@ class States:
         self.health = {slug: Health.parse(row.health) for slug, row in self.rows.items()}
 
     def decide(self, dependencies: Sequence[Dependency]) -> State:
-        """Return the worst trouble. They only work if all of them are measured."""
+        """Return the worst problem. They only work if all of them are measured."""
         live = [dependency for dependency in dependencies if dependency.agreement.environments]
         if not live:
             return PLANNED
@@ -68,7 +68,7 @@ class States:
             for dependency in live:
                 names |= {environment.id: environment.name for environment in dependency.agreement.environments}
             return State("unknown", f"Only in {join_words(names.values())}")
-        troubles = []
+        problems = []
         rates = {}
         is_complete = True
         for dependency in watched:
@@ -76,16 +76,16 @@ class States:
             readings = self._list_readings(dependency)
             may_be_queued = dependency.is_message or not dependency.agreement.topics
             dead_letters = self.health[slug].dead_letters if may_be_queued else 0
-            if trouble := status.find_trouble(self.rows[slug], Health(readings, dead_letters)):
-                troubles.append(trouble)
+            if problem := status.find_problem(self.rows[slug], Health(readings, dead_letters)):
+                problems.append(problem)
             if not readings or not all(reading.is_known for reading in readings):
                 is_complete = False
             for reading in readings:
                 if reading.is_known:
                     rates[reading.environment_id, reading.pair or (slug, reading.contract)] = reading.calls_per_minute
         load = sum(max(round(rate), 1) for rate in rates.values() if rate)
-        if troubles:
-            worst = min(troubles, key=lambda trouble: status.TONES.index(trouble.tone))
+        if problems:
+            worst = min(problems, key=lambda problem: status.TONES.index(problem.tone))
             return State("bad" if worst.tone == "outage" else "warn", worst.text, load)
         if load:
             return State("good", "Works" if is_complete else "Works where measured", load)
@@ -115,7 +115,7 @@ class States:
 def list_failing_callers(environment: str = "") -> list[outages.Caller]:
     """Return the failing calls of the whole company, the worst first."""
     failing = []
-    for caller in outages.list_troubled_callers():
+    for caller in outages.list_unhealthy_callers():
         is_watched = caller.environment.slug == environment if environment else caller.environment.is_production
         if is_watched and caller.reading.is_failing:
             failing.append(caller)

@@ -171,11 +171,11 @@ def start_design(request: PageRequest, source: int) -> HttpResponse:
 
 def _list_queues(broker: Broker, text: str) -> dict[str, Any]:
     if not broker.is_active:
-        return {"rows": [], "trouble": "This broker is not in use."}
+        return {"rows": [], "listing_error": "This broker is not in use."}
     try:
         matches = [place for place in places.list_places(broker) if text.lower() in place.name.lower()]
     except BrokerError as error:
-        return {"rows": [], "trouble": str(error)}
+        return {"rows": [], "listing_error": str(error)}
     source_ids = dict(broker.sources.values_list("place", "pk"))
     return {
         "rows": [

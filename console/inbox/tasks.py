@@ -62,7 +62,7 @@ def list_tasks(
 
 
 def _build_outage_tasks() -> Iterator[ActionRow]:
-    callers = [caller for caller in outages.list_troubled_callers() if caller.environment.is_production]
+    callers = [caller for caller in outages.list_unhealthy_callers() if caller.environment.is_production]
     broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
     return problem_rows.describe_outages(shorten(broken, MAX_ROWS, "tasks"))
 

@@ -44,11 +44,11 @@ def annotate(integrations: Any, environment: str = "") -> Any:
 
 def decide(row: Any) -> Status:
     """Return the status of a row from `annotate`. "Live" says that a version is served, not that it works."""
-    trouble = find_trouble(row, Health.parse(row.health))
-    return trouble or decide_by_design(row.state, row.current_state, is_live=row.is_live)
+    problem = find_problem(row, Health.parse(row.health))
+    return problem or decide_by_design(row.state, row.current_state, is_live=row.is_live)
 
 
-def find_trouble(row: Any, health: Health) -> Status | None:
+def find_problem(row: Any, health: Health) -> Status | None:
     reading = health.headline
     if reading and reading.is_failing:
         return Status("outage" if reading.is_broken else "warn", "error", reading.label)

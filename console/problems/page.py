@@ -40,7 +40,7 @@ from registry.models import (
     paginate,
 )
 from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.live import troubles
+from registry.services.live import lagging_instances
 from registry.services.monitoring import outages
 from registry.support.shortening import shorten, widen
 from registry.telemetry.names import is_nameless
@@ -86,7 +86,7 @@ class Sources:
 
     @cached_property
     def callers(self) -> list[outages.Caller]:
-        return outages.list_troubled_callers()
+        return outages.list_unhealthy_callers()
 
     @cached_property
     def all_outages(self) -> list[outages.Outage]:
@@ -138,8 +138,10 @@ class Sources:
         return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", describe)
 
     def read_instances(self) -> Results:
-        lags = rows.describe_lags(troubles.list_lags(limit=widen(PAGE_SIZE) + 1))
-        return self._cut([*lags, *rows.describe_silent_places(troubles.list_silent_places(limit=self.size + 1))])
+        lags = rows.describe_lags(lagging_instances.list_lags(limit=widen(PAGE_SIZE) + 1))
+        return self._cut(
+            [*lags, *rows.describe_silent_places(lagging_instances.list_silent_places(limit=self.size + 1))]
+        )
 
     def read_differences(self) -> Results:
         entries = self.select_observations(State.DIFFERENT, State.SILENT).with_other_traffic()

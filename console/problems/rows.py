@@ -17,7 +17,7 @@ from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
 from registry.models import Alert, DeadLetterSource, Observation, Override, Person, SurveyFinding
 from registry.services.authoring import older_versions
-from registry.services.live import troubles
+from registry.services.live import lagging_instances
 from registry.services.monitoring.outages import Caller, Outage
 from registry.telemetry.current import Doubt
 
@@ -151,7 +151,7 @@ def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Ac
         )
 
 
-def describe_lags(lags: Iterable[troubles.Lag]) -> Iterator[ActionRow]:
+def describe_lags(lags: Iterable[lagging_instances.Lag]) -> Iterator[ActionRow]:
     for lag in lags:
         yield ActionRow(
             DUE,

@@ -79,7 +79,7 @@ class Reading:
     rejected: int = 0
     """The failed calls that the caller's own breaker or limits didn't send."""
     is_partial: bool = False
-    """Whether it is from a few SDKs in trouble, while telemetry counts most of the calls."""
+    """Whether it is from a few SDKs whose calls fail, while telemetry counts most of the calls."""
 
     @property
     def starts_at(self) -> datetime:

@@ -68,7 +68,7 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
         return 0
     source = reader.source
     count = 0
-    trouble = ""
+    error_text = ""
     is_end = False
     pause = None
     try:
@@ -86,15 +86,15 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
         log.warning("someone else reads %s by now; what was not committed is theirs", source.place)
         return count
     except BrokerError as error:
-        trouble = str(error)
+        error_text = str(error)
     except Exception as error:
         # An error at one source must not stop the others. The client's error text may contain a password, so it isn't
         # shown.
-        trouble = report_unexpected(error, source)
+        error_text = report_unexpected(error, source)
         if source.mode == DeadLetterSource.Mode.CONSUME:
             pause = FAILED_WAIT
-            trouble += " It is read again in ten minutes, because its queue may count every attempt."
-    release(reader, trouble, through=started_at if is_end and not trouble else None, pause=pause)
+            error_text += " It is read again in ten minutes, because its queue may count every attempt."
+    release(reader, error_text, through=started_at if is_end and not error_text else None, pause=pause)
     return count
 
 

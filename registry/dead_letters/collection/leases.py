@@ -72,7 +72,7 @@ def claim(key: int) -> SourceLease | None:
     return SourceLease(source, source.fence, design)
 
 
-def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause: timedelta | None) -> None:
+def release(lease: SourceLease, error_text: str, *, through: datetime | None, pause: timedelta | None) -> None:
     """End the lease, optionally with a pause. `through` is the time the reading began, if it reached the end.
 
     Does nothing if the lease was lost.
@@ -83,8 +83,8 @@ def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause
     leased_row.update(
         lease_until=now + pause if pause else None,
         looked_at=now,
-        collection_trouble=truncate(trouble, 500),
-        trouble=truncate(trouble, 500) or F("count_trouble"),
+        collection_trouble=truncate(error_text, 500),
+        trouble=truncate(error_text, 500) or F("count_trouble"),
         **extra_fields,
     )
 

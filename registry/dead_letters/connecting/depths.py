@@ -27,22 +27,22 @@ def count_depths(broker_id: int) -> int:
 
 def _count(source: DeadLetterSource) -> bool:
     """Count the messages at one source. Return whether that was possible."""
-    trouble = ""
+    error_text = ""
     depth = None
     try:
         with connections.open(source.broker, source.place, source.place_kind) as broker:
             depth = broker.measure_depth(reads=source.reads)
     except BrokerError as error:
-        trouble = str(error)
+        error_text = str(error)
     except Exception as error:
-        trouble = report_unexpected(error, source)
+        error_text = report_unexpected(error, source)
     now = timezone.now()
-    trouble = truncate(trouble, 500)
-    fields = {"looked_at": now, "count_trouble": trouble, "open_since": select_open_since()}
+    error_text = truncate(error_text, 500)
+    fields = {"looked_at": now, "count_trouble": error_text, "open_since": select_open_since()}
     if source.reads:
-        fields["trouble"] = Case(When(collection_trouble="", then=Value(trouble)), default=F("collection_trouble"))
+        fields["trouble"] = Case(When(collection_trouble="", then=Value(error_text)), default=F("collection_trouble"))
     else:
-        fields |= {"trouble": trouble, "collection_trouble": ""}
+        fields |= {"trouble": error_text, "collection_trouble": ""}
     if depth is not None:
         fields |= {"depth": depth.messages, "oldest_at": depth.oldest_at}
     row = DeadLetterSource.objects.filter(pk=source.pk)

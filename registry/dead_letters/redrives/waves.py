@@ -126,11 +126,11 @@ def advance_when_idle(lease: Lease) -> int:
         _begin_wave(job)
     elif counts.get(ItemState.UNCERTAIN):
         uncertain = format_count(counts[ItemState.UNCERTAIN], "message was", "messages were")
-        _set_trouble(
+        _set_wait(
             job, Wait(f"Needs a decision: it is unknown whether {uncertain} delivered.", question=Question.UNCERTAIN)
         )
     elif counts.get(ItemState.WAITING):
-        _set_trouble(job, Wait("Waiting for older messages with the same keys."))
+        _set_wait(job, Wait("Waiting for older messages with the same keys."))
     return 0
 
 
@@ -148,23 +148,23 @@ def _begin_wave(job: RedriveJob) -> None:
     """
     awaited_items = _select_awaited(job)
     if awaited_items.filter(read_at__isnull=True).exists():
-        return _set_trouble(job, _build_consumer_wait(job))
+        return _set_wait(job, _build_consumer_wait(job))
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
         ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.returns_within_seconds))
         ends_at += timedelta(seconds=job.retry_seconds)
         if ends_at > timezone.now():
             text = f"Waits until {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
-            return _set_trouble(job, Wait(text, is_skippable=True))
+            return _set_wait(job, Wait(text, is_skippable=True))
         if not was_read(job, ends_at):
-            return _set_trouble(job, build_read_wait(job))
+            return _set_wait(job, build_read_wait(job))
     results.doubt_unrecognizable(job)
     if job.needs_evidence and awaited_items.exclude(IS_TAKEN).exists():
         results.keep_doubts(awaited_items)
-        return _set_trouble(job, WAITING_FOR_PERSON)
+        return _set_wait(job, WAITING_FOR_PERSON)
     job.wave += 1
     job.state = jobs.get_sending_state(job)
     job.save(update_fields=("wave", "state"))
-    return _set_trouble(job, Wait(""))
+    return _set_wait(job, Wait(""))
 
 
 def _build_consumer_wait(job: RedriveJob) -> Wait:
@@ -206,7 +206,7 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
     locked_job.wait_skipped_at = timezone.now()
     locked_job.save(update_fields=("wait_skipped_at",))
-    _set_trouble(locked_job, Wait(""))
+    _set_wait(locked_job, Wait(""))
 
 
 def _select_awaited(job: RedriveJob) -> QuerySet[RedriveItem]:
@@ -230,7 +230,7 @@ def _finish(job: RedriveJob, counts: dict[str, int]) -> None:
     jobs.record_event("redrive.finished", job, by=None, counts=counts)
 
 
-def _set_trouble(job: RedriveJob, wait: Wait) -> None:
+def _set_wait(job: RedriveJob, wait: Wait) -> None:
     job.trouble = wait.text[:500]
     job.is_trouble_skippable = wait.is_skippable
     job.is_question_new |= wait.question != job.question
@@ -246,7 +246,7 @@ def stop(lease: Lease, reason: str) -> int:
 
 @transaction.atomic
 def keep_waiting(lease: Lease, wait: Wait) -> int:
-    _set_trouble(renew(lease, JobState.CANARY, JobState.RUNNING), wait)
+    _set_wait(renew(lease, JobState.CANARY, JobState.RUNNING), wait)
     return 0
 
 
@@ -271,4 +271,4 @@ def _back_off(job: RedriveJob, problem: str) -> None:
     wait = Wait(truncate(problem, 500))
     if job.setbacks >= MAX_SILENT_SETBACKS:
         wait = wait._replace(question=Question.BLOCKED)
-    _set_trouble(job, wait)
+    _set_wait(job, wait)

@@ -28,7 +28,7 @@ from registry.services.live.plans import endings, obstacles
 from registry.services.live.plans.applying import apply_plans, require_applicable
 from registry.services.live.plans.loading import load_plan, load_state, make_plans
 from registry.services.live.plans.state import Action, Canaries, RolloutOptions, State, Step
-from registry.services.live.safeguard import CRITICAL, had_trouble_before
+from registry.services.live.safeguard import CRITICAL, was_failing_before
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, DomainError
@@ -141,7 +141,7 @@ def _find_objection(rollout: Rollout, now: datetime) -> str:
         return f"{refusing.instance.name} refused the release: {refusing.refused_reason}"
     alerts = Alert.objects.filter(integration=rollout.integration, environment=rollout.environment)
     alert = alerts.filter(severity=CRITICAL, started_at__gte=rollout.started_at).first()
-    if alert and not had_trouble_before(rollout.release):
+    if alert and not was_failing_before(rollout.release):
         return f"The critical alert {alert.name} started."
     is_over = now >= rollout.due_at
     if is_over and not reports.filter(content_hash=rollout.revision.content_hash).exists():

@@ -45,7 +45,7 @@ class Suspicion:
 
 
 def find_suspicion(alert: Alert) -> Suspicion | None:
-    """Return the last change of version if the trouble began soon after it and an older version preceded it."""
+    """Return the last change of version if the failures began soon after it and an older version preceded it."""
     if alert.environment is None:
         return None
     releases = Release.objects.filter(integration=alert.integration, environment=alert.environment)
@@ -61,7 +61,7 @@ def find_suspicion(alert: Alert) -> Suspicion | None:
     if since[-1].kind == Release.Kind.ROLLOUT or any(later.kind == Release.Kind.ROLLED_BACK for later in since):
         return None
     # Returning to a newer version would undo someone's roll-back.
-    if before.revision.number > release.revision.number or had_trouble_before(release):
+    if before.revision.number > release.revision.number or was_failing_before(release):
         return None
     return None if _follows_forced_breaker(alert, release) else Suspicion(release, before)
 
@@ -80,7 +80,7 @@ def _follows_forced_breaker(alert: Alert, release: Release) -> bool:
     return False
 
 
-def had_trouble_before(release: Release) -> bool:
+def was_failing_before(release: Release) -> bool:
     """Return whether alerts or calls show that the integration was already failing at the release."""
     return _had_alert_before(release) or _had_reported_failures(release) or _had_observed_failures(release)
 

@@ -174,7 +174,7 @@ def _read_timeouts_ms(settings: dict[str, Any]) -> dict[str, int]:
     return {name: timeouts[name] for name in ("read", "attempt", "total", "connect") if timeouts.get(name)}
 
 
-def list_troubled_callers() -> list[Caller]:
+def list_unhealthy_callers() -> list[Caller]:
     """Return the contracts whose calls fail, or of which that isn't known, those of critical integrations first."""
     suspects = sql.select(
         _SUSPECTS,
@@ -189,11 +189,11 @@ def list_troubled_callers() -> list[Caller]:
         return []
     integrations = Integration.objects.filter(pk__in=[row.integration_id for row in suspects])
     integrations = integrations.only("slug", "name", "state", "in_force").order_by("-criticality_rank", "name")
-    troubled: list[tuple[Integration, Reading]] = []
+    unhealthy: list[tuple[Integration, Reading]] = []
     for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):
         readings = Health.parse(vars(integration)["health"]).readings
-        troubled += [(integration, reading) for reading in readings if reading.is_failing or not reading.is_known]
-    return load_callers(troubled)
+        unhealthy += [(integration, reading) for reading in readings if reading.is_failing or not reading.is_known]
+    return load_callers(unhealthy)
 
 
 def find_outlived_alerts(alerts: Iterable[Alert]) -> list[Alert]:

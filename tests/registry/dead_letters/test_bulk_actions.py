@@ -19,7 +19,7 @@ State = DeadLetter.State
 
 
 @pytest.fixture(autouse=True)
-def _books_balance(db: None) -> Iterator[None]:
+def _ledger_balances(db: None) -> Iterator[None]:
     yield
     assert count_imbalance() == 0
 

@@ -22,7 +22,7 @@ DISPLAYED_HEADERS = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt
 
 
 @pytest.fixture(autouse=True)
-def _books_balance(db: None) -> Iterator[None]:
+def _ledger_balances(db: None) -> Iterator[None]:
     yield
     assert count_imbalance() == 0
 

@@ -13,7 +13,7 @@ from tests.registry.dead_letters.redrives.redriving import Stream
 
 
 @pytest.fixture(autouse=True)
-def _books_balance(db: None) -> Iterator[None]:
+def _ledger_balances(db: None) -> Iterator[None]:
     yield
     assert count_imbalance() == 0
 
