@@ -41,7 +41,7 @@ _STRUCTURAL = re.compile("hash|sha256|signature|^kind$|^chain$")
 
 
 @dataclass(slots=True)
-class Matches:
+class TableMatches:
     label: str
     count: int
     examples: list[str]
@@ -53,7 +53,7 @@ class Matches:
 
 @dataclass(slots=True)
 class Occurrences:
-    places: list[Matches] = field(default_factory=list)
+    places: list[TableMatches] = field(default_factory=list)
     obstacles: list[str] = field(default_factory=list)
     """What has to happen before the text can be withheld."""
     live_versions: list[str] = field(default_factory=list)
@@ -84,7 +84,7 @@ def search(withheld: WithheldText) -> Occurrences:
     return occurrences
 
 
-def list_editable_places(withheld_texts: Iterable[WithheldText]) -> list[Matches]:
+def list_editable_places(withheld_texts: Iterable[WithheldText]) -> list[TableMatches]:
     """Return the editable rows that hold withheld text or a marker, from an earlier release or another server."""
     occurrences = Occurrences()
     for model in EDITABLE:
@@ -112,7 +112,7 @@ def list_indexed_integrations(withheld: WithheldText) -> list[int]:
 def _add_place(occurrences: Occurrences, model: type[Model], keys: list[Any], max_examples: int = MAX_EXAMPLES) -> None:
     label = LABELS.get(model, str(model._meta.verbose_name_plural).capitalize())
     examples = [_name_row(row) for row in model._default_manager.filter(pk__in=keys[:max_examples])]
-    occurrences.places.append(Matches(label, len(keys), sorted(set(examples) - {""})))
+    occurrences.places.append(TableMatches(label, len(keys), sorted(set(examples) - {""})))
     if model in EDITABLE:
         occurrences.obstacles.append(f"It can still be edited under {label}. Remove it there first.")
     elif model is models.Description:
