@@ -15,7 +15,7 @@ from registry.demo import files
 from server.places import PROJECT
 from tests.e2e.writing import Author
 from tests.running_demo import run_demo, stop
-from tests.server.test_supervise import Registry
+from tests.server.supervised import Registry
 from tests.support import command
 
 FOLDER = PROJECT / "docs" / "images"

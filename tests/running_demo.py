@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.server.test_supervise import STOPS_WITHIN_S, Registry
+from tests.server.supervised import STOPS_WITHIN_S, Registry
 
 
 @contextmanager

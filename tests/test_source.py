@@ -7,6 +7,7 @@ from graphlib import TopologicalSorter
 import pytest
 
 from server.places import PROJECT
+from tests.source_modules import iter_modules
 
 pytestmark = pytest.mark.slow
 SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
@@ -26,12 +27,6 @@ READS_FOREIGN_TEXT = (
 )
 NOT_SHOWN = {"laid out", "Bad"}
 """A member of a Literal type, and a heading in the docstring of a rule."""
-
-
-def iter_modules(*folders):
-    for folder in folders:
-        for path in sorted((PROJECT / folder).rglob("*.py")):
-            yield path.relative_to(PROJECT).as_posix(), ast.parse(path.read_text())
 
 
 def list_sentence_names(tree):

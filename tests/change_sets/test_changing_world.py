@@ -10,8 +10,8 @@ from registry.services.change_sets import runs
 from registry.services.live import instances, rollouts
 from registry.services.live.plans.state import RolloutOptions
 from tests.change_sets import steps
+from tests.change_sets.sample_changes import reword
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview, start
-from tests.change_sets.test_single_path import reword
 from tests.console.browsing import text
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]

@@ -8,7 +8,7 @@ from registry.models import OutboxMessage
 from registry.services.notifications import integration_notices, review_notices
 from registry.services.operations import delivery_problems
 from tests.change_sets import steps
-from tests.change_sets.test_single_path import move_url, require_header
+from tests.change_sets.sample_changes import move_url, require_header
 from tests.console.browsing import browse
 
 

@@ -10,9 +10,9 @@ from registry.services.change_sets import starting
 from registry.services.review import reviews
 from tests import landscape
 from tests.change_sets import steps
+from tests.change_sets.page_cells import list_cells
+from tests.change_sets.sample_changes import get_contract, reword
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview, start
-from tests.change_sets.test_pages import list_cells
-from tests.change_sets.test_single_path import get_contract, reword
 from tests.console.browsing import browse, form, text
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]

@@ -22,16 +22,13 @@ from registry.services.live import overrides
 from registry.services.review import reviews
 from tests import landscape
 from tests.change_sets import steps
+from tests.change_sets.page_cells import list_cells
+from tests.change_sets.sample_changes import FEW_RETRIES, move_url, reword
 from tests.change_sets.steps import NEW_URL, list_boxes, open_page, post, send_preview, start
-from tests.change_sets.test_single_path import FEW_RETRIES, move_url, reword
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import browse, text
 from tests.queries import QueryLimit
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]
-
-
-def list_cells(person):
-    return {name: value for name, value in form(open_page(person), "preview").items() if name.startswith("value-")}
 
 
 def test_each_signer_gets_one_task_and_one_mail(ann, cora, paul, ivy, zoe):

@@ -9,7 +9,7 @@ from registry.services.authoring import providers, revisions
 from registry.services.catalog import entries
 from tests import landscape, states
 from tests.change_sets import steps
-from tests.change_sets.test_single_path import get_contract, move_url
+from tests.change_sets.sample_changes import get_contract, move_url
 from tests.console.browsing import browse, text
 
 pytestmark = pytest.mark.slow

@@ -19,17 +19,15 @@ from registry.services.review import reviews
 from registry.support.errors import DomainError
 from tests import landscape
 from tests.change_sets import steps
-
-FEW_RETRIES = {"each": "contracts", "require": {"policy.retry.max_retries": {"max": 2}}}
-
-
-def get_contract(document):
-    return next(contract for contract in document["contracts"] if contract["protocol"] == "rest")
-
-
-def move_url(document):
-    rows = get_contract(document)["base_urls"]
-    next(row for row in rows if row["environment"] == "production")["url"] = steps.NEW_URL
+from tests.change_sets.sample_changes import (
+    FEW_RETRIES,
+    add_region,
+    get_contract,
+    move_url,
+    require_header,
+    reword,
+    shorten_total,
+)
 
 
 def remove_local_url(document):
@@ -37,27 +35,9 @@ def remove_local_url(document):
     contract["base_urls"] = [row for row in contract["base_urls"] if row["environment"] != "local"]
 
 
-def add_region(document):
-    get_contract(document)["base_urls"].append({"environment": "asia", "url": "https://asia.example.org"})
-
-
-def shorten_total(document):
-    get_contract(document)["policy"]["timeouts"]["total_ms"] = 8_000
-
-
 def remove_operation(document):
     contract = get_contract(document)
     contract["operations"] = [operation for operation in contract["operations"] if operation["method"] != "GET"]
-
-
-def require_header(document):
-    for operation in get_contract(document)["operations"]:
-        if operation["method"] == "POST":
-            operation["headers"].append({"name": "X-Tenant", "value": "the tenant", "required": True})
-
-
-def reword(document):
-    document["overview"]["purpose"] = "Take the money."
 
 
 def classify(document):

@@ -14,7 +14,7 @@ from registry.support import shortening
 from server.places import PROJECT
 from tests.access import company
 from tests.awkward.visitor import is_page, parse_page, undone
-from tests.test_source import iter_modules
+from tests.source_modules import iter_modules
 
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The others limit a text, or the suggestions of a field that takes any name."""

@@ -14,6 +14,7 @@ from server.places import PROJECT
 from tests.access.company import iter_routes
 from tests.docs import commands
 from tests.docs.blocks import BLOCKS, PAGES, split_commands
+from tests.docs.command_checks import has_checks
 from tests.programs import find_program
 
 SHELL_BLOCKS = [block for block in BLOCKS if block.is_shell]
@@ -27,10 +28,6 @@ def check_script(script):
     for words in split_commands(script):
         for check, arguments in commands.list_checks(words):
             check(arguments)
-
-
-def has_checks(block):
-    return block.is_shell and any(commands.list_checks(words) for words in split_commands(block.script))
 
 
 @pytest.mark.parametrize("block", list(filter(has_checks, BLOCKS)), ids=str)

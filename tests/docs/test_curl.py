@@ -12,26 +12,11 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from server.places import PROJECT
 from tests.api.conftest import issue_service_token as issue_service_token
-from tests.docs.blocks import find_block
+from tests.docs.checked_blocks import CALLS
 from tests.landscape import get_group
 from tests.programs import find_program
 
 pytestmark = pytest.mark.programs
-CALLS = {
-    "first": find_block("README.md", "curl"),
-    "value": find_block("reference/records-api.md", "PATCH"),
-    "confluence": find_block("design/confluence.md"),
-    "rules": find_block("monitor/alerts.md", "curl"),
-    "lists": find_block("reference/configuration.md"),
-    "export": find_block("reference/exports.md"),
-    "report": find_block("reference/live-settings.md", "curl"),
-    "draft": find_block("reference/records-api.md", "PUT"),
-    "import": find_block("reference/records-api.md", "left_out"),
-    "format": find_block("services/generated-files.md"),
-    "read": find_block("services/rest.md", "200 OK"),
-    "poll": find_block("services/rest.md", "304 Not Modified"),
-    "wait": find_block("services/rest.md", "wait=50"),
-}
 CONFLUENCE_EXPORT = """\
 MIME-Version: 1.0
 Content-Type: multipart/related; boundary="part"

@@ -3,7 +3,7 @@
 import pytest
 
 from server.places import PROJECT
-from tests.docs import test_commands, test_curl, test_examples
+from tests.docs import checked_blocks, command_checks
 from tests.docs.blocks import BLOCKS, find_block, split_commands
 
 TESTED_ELSEWHERE = {
@@ -57,13 +57,13 @@ def runs_only_other_programs(block):
 def classify(block):
     if any(block in blocks for blocks in TESTED_ELSEWHERE.values()):
         return "run elsewhere"
-    if block in test_curl.CALLS.values():
+    if block in checked_blocks.CALLS.values():
         return "run with curl"
-    if block in (*test_examples.EXAMPLES.values(), *test_examples.RECORD_PARTS):
+    if block in (*checked_blocks.EXAMPLES.values(), *checked_blocks.RECORD_PARTS):
         return "read or run by the product"
     if block.is_settings:
         return "loaded as settings"
-    if test_commands.has_checks(block):
+    if command_checks.has_checks(block):
         return "parsed as commands"
     if runs_only_other_programs(block):
         return "only the shell's syntax"

@@ -19,27 +19,8 @@ from registry.services.audit import webhook_queue
 from registry.services.live import releases
 from tests import letters
 from tests.api.conftest import client_for as client_for
-from tests.console.authoring.test_history import second as second
-from tests.docs.blocks import BLOCKS, find_block
-
-EXAMPLES = {
-    "teams": find_block("administer/configuration.md", "teams:"),
-    "house rules": find_block("administer/house-rules.md"),
-    "machine account": find_block("administer/tokens.md"),
-    "approval rules": find_block("review/who-signs.md"),
-    "policy": find_block("design/import-an-api.md"),
-    "authentication": find_block("reference/import.md"),
-    "file in Git": find_block("design/git.md", "justifications:"),
-    "document": find_block("design/import-a-document.md"),
-    "landscape": find_block("design/import-a-landscape.md"),
-    "envelope": find_block("dead-letters/envelopes.md"),
-    "error in the body": find_block("dead-letters/header-mapping.md"),
-    "personal field": find_block("dead-letters/masking.md"),
-    "webhook": find_block("monitor/webhooks.md"),
-    "three lines": find_block("README.md", "import Registry"),
-    "first call": find_block("services/connect.md", "import Registry"),
-}
-RECORD_PARTS = [block for block in BLOCKS if block.page == "design/record.md"]
+from tests.console.authoring.samples import second as second
+from tests.docs.checked_blocks import EXAMPLES, RECORD_PARTS
 
 
 @pytest.mark.parametrize("name", ["teams", "house rules", "machine account", "approval rules"])

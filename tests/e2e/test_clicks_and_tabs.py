@@ -5,12 +5,12 @@ from playwright.sync_api import expect
 
 from registry.services.authoring import revisions
 from tests.console.document.blocks import load_revision
-from tests.e2e import test_editor
-from tests.e2e.test_editor import DESIGN, load_document
+from tests.e2e import editor_page
+from tests.e2e.editor_page import DESIGN, load_document
 from tests.e2e.writing import Author, paste
 
 pytestmark = pytest.mark.browser
-draft, visit = test_editor.draft, test_editor.visit
+draft, visit = editor_page.draft, editor_page.visit
 FIND_LETTER = """(value, word) => {
     value.scrollIntoView({ block: "center", behavior: "instant" });
     const walker = document.createTreeWalker(value, NodeFilter.SHOW_TEXT);

@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 
 from registry.models import Person, Team
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.test_journey import fetch
+from tests.e2e.journey_steps import fetch
 from tests.tools import identity_provider
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]

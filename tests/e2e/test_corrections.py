@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Thread
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 

@@ -1,6 +1,6 @@
 """A dead letter in a real stream is collected and redriven by an on-call engineer, in a real browser."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
 
@@ -15,25 +15,14 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import landscape, letters
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
+from tests.e2e.streams import design_document as design_document
+from tests.e2e.streams import stream as stream
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Stream
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
-
-
-@pytest.fixture
-def stream() -> Iterator[Stream]:
-    redis_stream = redriving.create_stream()
-    yield redis_stream
-    redis_stream.client.delete(redis_stream.name, f"{redis_stream.name}.dead")
-    redis_stream.client.close()
-
-
-@pytest.fixture
-def design_document(stream: Stream) -> dict[str, Any]:
-    return redriving.build_document(stream.name)
 
 
 @pytest.fixture

@@ -9,10 +9,10 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
-from tests.console.authoring.test_definitions import PROTO, SCHEMA
+from tests.console.authoring.samples import PROTO, SCHEMA
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import NARROW
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.console.authoring.importing.test_unread_text import LIMITED
-from tests.registry.formats.importers.descriptions.test_proto_services import SHOP
+from tests.console.authoring.importing.imported import LIMITED
+from tests.registry.formats.importers.descriptions.proto_samples import SHOP
 from tests.registry.formats.importers.samples import PAYMENTS, SHEET
 
 pytestmark = pytest.mark.browser

@@ -9,12 +9,12 @@ from registry.models import Comment, Person
 from registry.services.review import submitting
 from tests.console.browsing import browse
 from tests.console.document.blocks import Window, load_revision
-from tests.e2e import test_editor
-from tests.e2e.test_editor import DESIGN, SAVED, find_status, load_document
+from tests.e2e import editor_page
+from tests.e2e.editor_page import DESIGN, SAVED, find_status, load_document
 from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
-draft, visit = test_editor.draft, test_editor.visit
+draft, visit = editor_page.draft, editor_page.visit
 ERRORS = "contracts.0.errors"
 
 

@@ -16,7 +16,7 @@ from tests.console.accounts.steps import get_mailed_link
 from tests.e2e.conftest import PROJECT, WatchedContext
 from tests.e2e.writing import Author
 from tests.programs import find_program
-from tests.server.test_supervise import Registry
+from tests.server.supervised import Registry
 
 pytestmark = pytest.mark.browser
 PASSWORD = "correct horse battery"

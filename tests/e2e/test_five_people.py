@@ -11,7 +11,7 @@ from playwright.sync_api import Locator, Page, expect
 from pytest_django.live_server_helper import LiveServer
 
 from registry.demo import files
-from tests.e2e.test_journey import SIGNERS, fetch, issue_token
+from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser

@@ -11,7 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 BASE = "/integrations/orders-to-payments"

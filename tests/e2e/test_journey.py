@@ -1,11 +1,9 @@
 """The whole process in a real browser: a design record is written, submitted, signed by five users and served."""
 
-import http.client
 import json
 import re
 from collections.abc import Callable
 from datetime import timedelta
-from urllib.parse import urlsplit
 
 import pytest
 from django.utils import timezone
@@ -28,28 +26,11 @@ from registry.services.accounts import delegations
 from registry.services.monitoring import synthetic_checks
 from registry.services.notifications import webhooks
 from registry.services.review import approvals, reviews, threads
+from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
 ADDRESS = "/integrations/orders-to-gift-cards"
-SIGNERS = (
-    ("cora", "consumer team lead"),
-    ("paul", "provider team lead"),
-    ("ivy", "platform/infra"),
-    ("ann", "author"),
-    ("zoe", "approver"),
-)
-
-
-def fetch(url: str, token: str, **headers: str) -> tuple[int, dict[str, str], bytes]:
-    """Send a service's request. Return the status, the headers by lower-case name, and the body."""
-    parts = urlsplit(url)
-    connection = http.client.HTTPConnection(parts.netloc, timeout=10)
-    connection.request("GET", parts.path, headers={"Authorization": f"Bearer {token}", **headers})
-    response = connection.getresponse()
-    body = response.read()
-    connection.close()
-    return response.status, {name.lower(): value for name, value in response.getheaders()}, body
 
 
 def write(page: Page, picture: Callable[[Page, str], None]) -> None:
@@ -103,17 +84,6 @@ def sign(page: Page, role: str, picture: Callable[[Page, str], None]) -> None:
     panel.get_by_label("Confirm with your password").fill(files.load_password())
     panel.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.locator(".seats .is-signed", has_text=re.compile(role, re.IGNORECASE))).to_be_visible()
-
-
-def issue_token(page: Page) -> str:
-    """Ivy creates a token for the order service in production, which is shown once."""
-    page.goto("/account/")
-    form = page.get_by_role("region", name="New service token")
-    form.get_by_label("Name").fill("Order service")
-    form.get_by_label("System").select_option(label="Order service")
-    form.get_by_label("Environment").select_option(label="Production")
-    form.get_by_role("button", name="Issue service token").click()
-    return page.locator("#secret").inner_text()
 
 
 def test_a_record_is_written_signed_by_five_and_served(

@@ -8,10 +8,9 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import integrations, surveys
-from tests.console.catalog.test_landscape import EVENTS
-from tests.console.catalog.test_neighborhoods import create_call
+from tests.console.catalog.sample_records import EVENTS, create_call
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 from tests.reporting import report_minutes
 
 pytestmark = pytest.mark.browser

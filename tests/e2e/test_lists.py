@@ -9,9 +9,9 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import integrations
-from tests.console.catalog.test_topics import PLACED, build_event, build_record, build_topic
+from tests.console.catalog.sample_records import PLACED, build_event, build_record, build_topic
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 Violations = Callable[[Page], list[str]]

@@ -10,12 +10,11 @@ from playwright.sync_api import expect
 from registry.brokers import BrokerMessage
 from registry.services.live.instances import Counters
 from tests import letters
-from tests.e2e.test_dead_letters import design_document as design_document
-from tests.e2e.test_dead_letters import stream as stream
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
+from tests.e2e.streams import design_document as design_document
+from tests.e2e.streams import stream as stream
 from tests.registry.dead_letters.redrives import redriving
-from tests.registry.dead_letters.redrives.test_results import wait
-from tests.registry.dead_letters.redrives.test_watching import run_cycles
+from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 from tests.reporting import SLUG, send_report
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser"), pytest.mark.django_db(transaction=True)]

@@ -12,11 +12,11 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
 from registry.models import Comment, Person, SignOff
-from tests.e2e import test_editor
-from tests.e2e.test_editor import DESIGN, load_document
+from tests.e2e import editor_page
+from tests.e2e.editor_page import DESIGN, load_document
 from tests.programs import find_program
 
-draft = test_editor.draft
+draft = editor_page.draft
 RETRIES = "contracts.0.policy.retry.max_retries"
 
 

@@ -4,20 +4,15 @@ import re
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Page, expect
+from playwright.sync_api import Browser, BrowserContext, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import revisions
 from tests.drafts import save_section
-from tests.e2e.conftest import WatchedContext, give_session
+from tests.e2e.conftest import WatchedContext
+from tests.e2e.sessions import sign_in
 
 pytestmark = pytest.mark.browser
-
-
-def sign_in(page: Page, url: str, by: Person) -> None:
-    """Sign in, and wait until the page's scripts handle keys."""
-    give_session(page.context, by.username, url)
-    page.goto(url)
 
 
 @pytest.fixture

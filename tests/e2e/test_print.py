@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page
 
 from registry.models import Integration, Person
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 from tests.programs import find_program
 
 pytestmark = pytest.mark.browser

@@ -3,12 +3,12 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.e2e import test_editor
-from tests.e2e.test_editor import load_document
+from tests.e2e import editor_page
+from tests.e2e.editor_page import load_document
 from tests.e2e.writing import Author, paste, use_link
 
 pytestmark = pytest.mark.browser
-draft, visit = test_editor.draft, test_editor.visit
+draft, visit = editor_page.draft, editor_page.visit
 COPY_PICTURE = """() => navigator.clipboard.write([new ClipboardItem({
     'image/png': new Promise(resolve => document.createElement('canvas').toBlob(resolve))})])"""
 

@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.test_pages import sign_in
+from tests.e2e.sessions import sign_in
 
 pytestmark = pytest.mark.browser
 

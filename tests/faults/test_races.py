@@ -5,16 +5,11 @@ didn't see.
 import html
 import os
 import re
-import threading
-import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
 from typing import Any
 
 import pytest
-from django.db import connection
 from django.test import Client
 
 from console.authoring import saving
@@ -35,10 +30,12 @@ from registry.models import (
 from registry.services.audit import integrity
 from registry.services.catalog import entries as catalogs
 from registry.services.review import reviews, submitting, threads
-from registry.support.errors import Conflict, DomainError, NotAllowed
+from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import browse
 from tests.drafts import save_section
+from tests.faults.racing import Action, Race, make_signing, name_outcomes
+from tests.faults.racing import race as race
 
 pytestmark = pytest.mark.faults
 
@@ -50,63 +47,6 @@ PAGE_ROUNDS = ROUNDS // 2
 """The number of rounds per test of pages. They only show the results of the rules tested above, so it is enough that
 both orders occur.
 """
-THREADS = 3
-Action = Callable[[], object]
-
-
-@dataclass
-class Race:
-    """Runs two actions at the same time, repeatedly, on two connections that stay open."""
-
-    pool: ThreadPoolExecutor
-    barrier: threading.Barrier = field(default_factory=lambda: threading.Barrier(2, timeout=30))
-
-    def __call__(
-        self, first_action: Action, second_action: Action, *, late_seconds: float = 0
-    ) -> tuple[object, object]:
-        """Return the result of each action, or the DomainError that refused it. Other exceptions fail the test.
-
-        `late_seconds` is the delay of the second action. If it is negative, the first one is delayed.
-        """
-        first = self.pool.submit(self._run, first_action, max(0, -late_seconds))
-        second = self.pool.submit(self._run, second_action, max(0, late_seconds))
-        return first.result(timeout=60), second.result(timeout=60)
-
-    def run_all(self, *actions: Action) -> list[object]:
-        """Run several actions at the same time, at most as many as the pool has threads."""
-        barrier = threading.Barrier(len(actions), timeout=30)
-        return [
-            future.result(timeout=60) for future in [self.pool.submit(self._start, act, barrier) for act in actions]
-        ]
-
-    def _start(self, act: Action, barrier: threading.Barrier) -> object:
-        barrier.wait()
-        try:
-            return act()
-        except DomainError as error:
-            return error
-
-    def _run(self, act: Action, late_seconds: float) -> object:
-        self.barrier.wait()
-        time.sleep(late_seconds)
-        try:
-            return act()
-        except DomainError as error:
-            return error
-
-
-@pytest.fixture
-def race(transactional_db: None) -> Iterator[Race]:
-    with ThreadPoolExecutor(max_workers=THREADS) as pool:
-        yield Race(pool)
-        everybody = threading.Barrier(THREADS, timeout=30)
-        for closed in [pool.submit(_close, everybody) for _ in range(THREADS)]:
-            closed.result()
-
-
-def _close(everybody: threading.Barrier) -> None:
-    everybody.wait()
-    connection.close()
 
 
 @pytest.fixture
@@ -303,10 +243,6 @@ def make_edit_by_other(review: Review, by: Person, other: Person) -> Action:
     return act
 
 
-def make_signing(review: Review, role: str, by: Person) -> Action:
-    return lambda: reviews.sign(review, role=role, by=by, password=by.username, seen_hash=review.content_hash)
-
-
 def make_open_review_signing(seen: Review, role: str, by: Person) -> Action:
     """Sign as the page does: it knows the integration and the text that was read, and finds the open review itself."""
 
@@ -328,11 +264,6 @@ def make_rewrite(review: Review, by: Person) -> Action:
         return submitting.submit(draft, by=by, if_match=draft.etag, change_note="A better text")
 
     return act
-
-
-def name_outcomes(outcomes: tuple[object, object]) -> tuple[str, str]:
-    first, second = outcomes
-    return type(first).__name__, type(second).__name__
 
 
 def list_violations(rounds: list[Review]) -> list[str]:

@@ -26,8 +26,8 @@ from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases, schedules
 from registry.services.review import submitting
-from tests.faults.test_races import Race, make_signing, name_outcomes, race
-from tests.registry.services.live.test_overrides import PATCH
+from tests.faults.racing import Race, make_signing, name_outcomes, race
+from tests.registry.services.live.live_steps import PATCH
 
 pytestmark = pytest.mark.faults
 

@@ -16,25 +16,16 @@ import lzma
 import os
 import re
 import subprocess
-import sys
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from functools import cache
-from pathlib import Path
 
 import psycopg
 import pytest
-from django.conf import settings
-from psycopg import sql
 
 from server.launching.embedded import find_postgres_bin
-from server.places import PROJECT
+from tests.formats.restoring import FORMATS, create_database, manage
 from tests.support import template_database
 
-SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
-"""The public key that signed these databases. It is used for nothing else."""
-SECRET_KEY = "format-2"
-"""The key that encrypted the dead letters of format 2 and later."""
-FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"))
 FORMAT_NAMES = [f"format {dump.name.partition('.')[0]}" for dump in FORMATS]
 ADD_TOKEN = """
 INSERT INTO registry_token (kind, name, prefix, digest, person_id, created_by_id, created_at)
@@ -95,18 +86,6 @@ for finding in revisions.check_record(base, incomplete):
 """
 
 
-@contextmanager
-def create_database(name, template="template1"):
-    """Yield the URL of a new database, and drop it at the end."""
-    params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
-    with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as server:
-        server.execute(sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(sql.Identifier(name), sql.Identifier(template)))
-        try:
-            yield template_database.database_url(params | {"dbname": name})
-        finally:
-            server.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
-
-
 @pytest.fixture(scope="module")
 def migrate_dump():
     """`migrate_dump(path)` restores and migrates a dump once, and returns the name of its database."""
@@ -130,26 +109,6 @@ def restored(request, migrate_dump):
     """The URL of this test's own copy of a dump that was migrated to the current version."""
     with create_database(f"restored_{os.getpid()}", template=migrate_dump(request.param)) as url:
         yield url
-
-
-def manage(database_url, *arguments, checkout=PROJECT):
-    environment = os.environ | {
-        "DATABASE_URL": database_url,
-        "REDIS_URL": settings.REDIS_URL,
-        "MODE": "test",
-        "SECRET_KEY": SECRET_KEY,
-        "RETIRED_PUBLIC_KEYS": SIGNED_BY,
-    }
-    process = subprocess.run(
-        [sys.executable, "manage.py", *arguments],
-        cwd=checkout,
-        env=environment,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert process.returncode == 0, process.stdout + process.stderr
-    return process.stdout
 
 
 @pytest.mark.parametrize(

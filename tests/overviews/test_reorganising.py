@@ -34,7 +34,7 @@ from registry.services.review import reviews
 from registry.support.errors import NotAllowed
 from tests import landscape, letters, states
 from tests.change_sets import steps
-from tests.change_sets.test_pages import list_cells
+from tests.change_sets.page_cells import list_cells
 from tests.console.browsing import browse, text
 from tests.queries import QueryLimit
 

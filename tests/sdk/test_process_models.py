@@ -1,7 +1,6 @@
 """The examples of process models run, and all their calls are in last reports."""
 
 import os
-import re
 import runpy
 import signal
 import subprocess
@@ -25,8 +24,8 @@ from server.launching.ports import find_free_port
 from server.places import PROJECT
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import require_node
+from tests.sdk.process_examples import write_examples
 
-PAGE = PROJECT / "docs" / "services" / "processes.md"
 TOO_LATE = "the last report took too long, so the latest calls may not be counted"
 
 
@@ -71,11 +70,6 @@ class Site:
             counters = report["integrations"][INTEGRATION]["counters"]
             calls[report["instance"], report["started_at"]] = counters.get("payments-api", {}).get("calls", 0)
         return sorted(filter(None, calls.values()))
-
-
-def write_examples(folder: Path) -> None:
-    for name, code in re.findall(r"```\w+\n(?:#|//) (\w+\.\w+)\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL):
-        (folder / name).write_text(code)
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 import json
 import re
 import shutil
-import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -12,10 +11,8 @@ from django.test import Client
 
 from registry.models import Integration
 from server.front import front_metrics
-from server.places import PROJECT
-from tests.programs import find_program
+from tests.server.alert_tools import DEPLOYED, promtool
 
-DEPLOYED = PROJECT / "deploy" / "prometheus"
 RULES = DEPLOYED / "rules" / "registry.yml"
 ALERT_RULES: list[dict[str, Any]] = yaml.safe_load(RULES.read_text(encoding="utf-8"))["groups"][0]["rules"]
 # For each alert: a time series, a good and a bad value, and the number of minutes until the alert fires.
@@ -34,17 +31,6 @@ ALERT_CASES: dict[str, tuple[str, int, int, int]] = {
     "RegistryLedgerIsNotChecked": ("registry_ledger_checked_seconds", 300, 301, 1),
     "RegistryDeadLettersAreNotRead": ('registry_dead_letter_source_up{place="orders.dead"}', 1, 0, 10),
 }
-
-
-def promtool(*arguments: object, stdin: bytes = b"", cwd: Path = DEPLOYED) -> str:
-    """Run promtool and return its output. Skip the test if it isn't installed."""
-    binary = find_program("promtool")
-    process = subprocess.run(
-        [binary, *map(str, arguments)], input=stdin, capture_output=True, timeout=60, check=False, cwd=cwd
-    )
-    output = (process.stdout + process.stderr).decode()
-    assert process.returncode == 0, output
-    return output
 
 
 def test_prometheus_accepts_the_configuration_and_rules(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from server.launching.unprivileged import drops_to_nobody, wrap_unprivileged
 from tests.console.browsing import browse
 from tests.database import owner_url
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
-from tests.server.test_web_processes import Site, is_up, wait_until
+from tests.server.sites import Site, is_up, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
 

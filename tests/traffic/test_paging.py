@@ -21,8 +21,8 @@ from tests import telemetry
 from tests.console.browsing import browse
 from tests.programs import find_program
 from tests.registry.dead_letters.brokers.servers import run_server
-from tests.registry.formats.monitoring.test_outages import EVERYTHING, FAST, OPEN, build_payments
-from tests.registry.services.monitoring.observations.test_real_services import wait_until
+from tests.registry.formats.monitoring.subjects import EVERYTHING, FAST, OPEN, build_payments
+from tests.registry.services.monitoring.observations.waiting import wait_until
 from tests.traffic import recording, shop
 
 pytestmark = pytest.mark.long("telemetry")

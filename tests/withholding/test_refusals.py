@@ -25,7 +25,7 @@ from registry.services.review import approvals
 from registry.services.set_up import organisation
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests.change_sets.test_single_path import FEW_RETRIES
+from tests.change_sets.sample_changes import FEW_RETRIES
 
 NAME = "Northwind"
 ACCOUNT: dict[str, Any] = {"username": "nora", "name": NAME, "access": people.Access()}

@@ -8,7 +8,7 @@ import pytest
 
 from server.launching.embedded import find_postgres_bin
 from server.places import PROJECT
-from tests.formats.test_older_databases import FORMATS, create_database, manage
+from tests.formats.restoring import FORMATS, create_database, manage
 from tests.withholding.traces import KEY, MARK
 
 pytestmark = pytest.mark.long("released")

@@ -20,15 +20,10 @@ from integration_registry.calls import (
 )
 from integration_registry.errors import CircuitOpen, LimitReached
 from integration_registry.line import Line
-from integration_registry.settings import Contract, parse
-from sdk_contract.registry import Registry
+from integration_registry.settings import Contract
+from sample_contracts import build_contract
 
-REGISTRY = Registry()
 POST = RequestTraits("POST", has_key=True)
-
-
-def build_contract(**changes: Any) -> Contract:
-    return parse(REGISTRY.release(1, **changes).body).contracts["payments-api"]
 
 
 class SimulatedCall:

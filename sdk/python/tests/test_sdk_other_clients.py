@@ -6,8 +6,6 @@ import os
 import socket
 import subprocess
 import sys
-import time
-from concurrent.futures import ThreadPoolExecutor
 
 import aiohttp
 import grpc
@@ -16,13 +14,13 @@ import requests
 from conftest import wait_until
 from integration_registry import BearerToken, CircuitOpen, for_aiohttp, for_grpc
 from integration_registry.for_requests import LiveSession
+from readme_examples import EXAMPLES
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN
-from test_sdk_readme import EXAMPLES
+from stock_service import Code, Stock
 
 FORCED_OPEN = {"forced": "open"}
 SHORT = {"connect_ms": 200, "read_ms": 200, "total_ms": 300}
-Code = grpc.StatusCode
 
 
 def find_example(word):
@@ -180,26 +178,6 @@ def test_all_workers_of_gunicorn_obey_a_new_release_within_two_seconds(registry,
                 assert collect_workers("v2") < 2
             finally:
                 server.terminate()
-
-
-class Stock:
-    """A gRPC server that answers with the next of `codes`, or waits for as many seconds."""
-
-    def __init__(self):
-        self.codes, self.received, self.trailers = [], [], ()
-        self.server = grpc.server(ThreadPoolExecutor(4))
-        handlers = {"Reserve": grpc.unary_unary_rpc_method_handler(self.reserve)}
-        self.server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("stock.Stock", handlers)])
-        self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
-
-    def reserve(self, request, context):
-        self.received.append(dict(context.invocation_metadata()))
-        code = self.codes.pop(0) if self.codes else 0
-        if isinstance(code, Code):
-            context.set_trailing_metadata(self.trailers)
-            context.abort(code, "no")
-        time.sleep(code)
-        return b"reserved"
 
 
 @pytest.fixture

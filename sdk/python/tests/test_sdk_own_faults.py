@@ -14,9 +14,9 @@ from integration_registry import LimitReached, NoSettings, OfflineRegistry, for_
 from integration_registry.calls import Ticket, Wait
 from integration_registry.for_requests import LiveSession
 from integration_registry.line import Line
+from sample_contracts import build_contract
 from sdk_contract.provider import Reply
-from test_sdk_calls import build_contract
-from test_sdk_other_clients import Stock
+from stock_service import Stock
 
 TOUCHY = {"consecutive_failures": 1, "open_seconds": 60}
 SLOW_CALLS = {"slow_call_threshold_ms": 700, "slow_calls_percent": 1, "minimum_calls": 1}

@@ -4,11 +4,9 @@ import re
 from pathlib import Path
 from typing import Any
 
+from readme_examples import EXAMPLES, README
 from sdk_contract.provider import Provider
 from sdk_contract.registry import TOKEN, Registry
-
-README = (Path(__file__).parents[1] / "README.md").read_text(encoding="utf-8")
-EXAMPLES = re.findall(r"```python\n(.*?)```", README, re.DOTALL)
 
 
 def test_the_first_example_makes_a_call(registry: Registry, provider: Provider, tmp_path: Path) -> None:

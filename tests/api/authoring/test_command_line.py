@@ -17,7 +17,7 @@ from registry.services.authoring import followed_sources, revisions
 from registry.services.authoring.description_updates import Selection
 from tests import landscape
 from tests.drafts import save_section
-from tests.registry.design.compatibility.test_one_verdict import describe_call
+from tests.registry.design.compatibility.sample_apis import describe_call
 from tests.registry.formats.importers.samples import PAYMENTS, edit_payments
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"

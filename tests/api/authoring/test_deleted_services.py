@@ -11,7 +11,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import states
-from tests.registry.services.authoring.test_verdicts import API, submit
+from tests.registry.services.authoring.described_api import API, submit
 
 pytestmark = pytest.mark.slow
 

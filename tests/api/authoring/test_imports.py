@@ -1,17 +1,15 @@
 """Import of files in the API: a pipeline sends a file, and gets the design record that was read from it."""
 
-import gzip
 import hashlib
 from typing import Any
 
 import pytest
 
 from registry.models import Integration, Person, Upload
+from tests.api.authoring.import_bodies import BODIES
 from tests.api.conftest import ClientFactory
-from tests.api.test_hostile import TEXTS
+from tests.registry.formats.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.formats.importers.corpus import read_sample
-from tests.registry.formats.importers.test_confluence import EXPORTED_PAGE, STORED_PAGE
-from tests.registry.formats.importers.test_hostile import HOSTILE
 
 IMPORT = "/api/v1/import"
 BINARY = "application/octet-stream"
@@ -90,16 +88,6 @@ def test_form_content_types_are_refused(ann: Person, client_for: ClientFactory, 
     response = client_for(ann).post(IMPORT, b"openapi: 3.1.0", content_type=content_type)
     assert response.status_code == 415
     assert "application/octet-stream" in response.json()["fix"]
-
-
-BODIES: dict[str, Any] = {
-    **{name: body for name, (_, body, _) in TEXTS.items() if body},
-    **{f"importers: {name}": text.encode(errors="surrogatepass") for name, text in HOSTILE.items()},
-    "gzip": gzip.compress(b"openapi: 3.1.0" * 1_000, mtime=0),
-    "utf-16": "openapi: 3.1.0\npaths: {}".encode("utf-16"),
-    "binary": bytes(range(256)) * 1_000,
-    "bidi": "openapi: 3.1.0\ninfo: {title: '\u202e\u2066evil'}\npaths: {}".encode(),
-}
 
 
 @pytest.mark.long("sweeps")

@@ -1,7 +1,7 @@
 import pytest
 
 from registry.services.authoring import landscape_imports, revisions
-from tests.console.authoring.importing.test_sheets import load_draft, load_roles
+from tests.console.authoring.importing.imported import load_draft, load_roles
 
 API = "/api/v1/import/landscape?apply=true"
 

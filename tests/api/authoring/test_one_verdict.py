@@ -11,9 +11,9 @@ from registry.models import Integration
 from registry.services.review import submitting
 from tests import states
 from tests.console.browsing import browse
-from tests.registry.design.compatibility.test_one_verdict import BASIC, describe_call
-from tests.registry.design.compatibility.test_pairs import PAIRS, VERDICTS
-from tests.registry.services.authoring.test_verdicts import submit
+from tests.registry.design.compatibility.judged_pairs import PAIRS, VERDICTS
+from tests.registry.design.compatibility.sample_apis import BASIC, describe_call
+from tests.registry.services.authoring.described_api import submit
 
 SLUG = "orders-to-payments"
 CALL = {"filename": "api.json", "old": describe_call()}

@@ -13,7 +13,7 @@ from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.landscape import build_document
 from tests.queries import QueryLimit
-from tests.registry.design.rules.test_template import FILLED
+from tests.registry.design.rules.filled_template import FILLED
 
 LIST = "/api/v1/integrations"
 DETAIL = f"{LIST}/orders-to-payments"

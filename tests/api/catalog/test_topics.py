@@ -9,7 +9,7 @@ from registry.models import Person
 from registry.services.authoring import integrations
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
-from tests.console.catalog.test_topics import build_event, build_record, build_topic
+from tests.console.catalog.sample_records import build_event, build_record, build_topic
 from tests.queries import QueryLimit
 
 TOPICS, EVENTS = "/api/v1/topics", "/api/v1/events"

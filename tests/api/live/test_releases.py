@@ -7,7 +7,7 @@ import pytest
 from registry.models import Environment, Integration, Person, Release
 from registry.services.catalog import entries as catalogs
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
-from tests.registry.services.live.test_overrides import PATCH, approve_next
+from tests.registry.services.live.live_steps import PATCH, approve_next
 
 DETAIL = "/api/v1/integrations/orders-to-payments"
 

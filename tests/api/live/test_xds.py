@@ -1,17 +1,11 @@
 """Live settings for Envoy, over xDS with REST, using plain requests and Envoy itself."""
 
 import json
-import subprocess
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-import httpx
 import pytest
-import yaml
 from django.test import Client
 from redis.exceptions import RedisError
 
@@ -20,15 +14,11 @@ from registry.formats.dialects import envoy
 from registry.formats.dialects.base import CA_BUNDLE
 from registry.models import InstanceReport, Integration, Person, Release
 from registry.services.live import releases
-from server.places import PROJECT
 from tests.api.conftest import TokenFactory
-from tests.registry.formats.dialects import proxies
+from tests.api.live.envoy import run_envoy, wait_until
 
 CLUSTERS, ROUTES = "/v3/discovery:clusters", "/v3/discovery:routes"
 NAME = "orders-to-payments/payments-api"
-GUIDE = PROJECT / "docs" / "services" / "envoy.md"
-HOST = "localhost"
-"""Envoy sends the name of the cluster as the Host header, so the cluster is named after the registry's host."""
 
 
 def discover(client: Client, address: str = CLUSTERS, **body: Any) -> Any:
@@ -161,28 +151,6 @@ def test_unreadable_request_returns_400_with_a_message(service: Client, body: st
     assert not InstanceReport.objects.exists()
 
 
-@contextmanager
-def run_envoy(live_server: Any, issue_service_token: TokenFactory, home: Path) -> Iterator[Callable[[str], str]]:
-    """Run Envoy with the configuration from the guide for service developers. Yields a function that reads its admin
-    pages.
-    """
-    token = issue_service_token("order-service", "production")[1]
-    port = int(live_server.url.rpartition(":")[2])
-    (home / "envoy.yaml").write_text(yaml.safe_dump(build_bootstrap(token, port)))
-    command = [proxies.find_envoy(), "-c", str(home / "envoy.yaml"), "--use-dynamic-base-id", "--concurrency", "1",
-               "-l", "warn", "--admin-address-path", str(home / "admin")]  # fmt: skip
-
-    def read_admin_page(name: str) -> str:
-        return httpx.get(f"http://{(home / 'admin').read_text()}/{name}", timeout=5).text
-
-    with (home / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as running:
-        try:
-            wait_until(lambda: InstanceReport.objects.count() == 2, home / "log")
-            yield read_admin_page
-        finally:
-            running.terminate()
-
-
 @pytest.mark.programs
 def test_real_envoy_applies_clusters_and_routes(
     transactional_db: None, live_server: Any, approved: Integration, issue_service_token: TokenFactory, tmp_path: Path
@@ -214,38 +182,3 @@ def test_real_envoy_refusal_is_recorded(
         wait_until(refused_reports.exists, tmp_path / "log")
     assert refused_reports.get().instance.name == "sidecar clusters"
     assert "missing.crt" in (tmp_path / "log").read_text()
-
-
-def wait_until(condition: Any, log: Path) -> None:
-    end = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < end, log.read_text()[-2_000:]
-        time.sleep(0.2)
-
-
-def build_bootstrap(token: str, port: int) -> dict[str, Any]:
-    """Return the configuration from the guide, changed to use a registry on this machine."""
-    example = next(block for block in GUIDE.read_text().split("```") if "dynamic_resources" in block)
-    local_example = example.replace("reg_…", token).replace("registry.example.com", HOST).replace("orders-1", "sidecar")
-    config = yaml.safe_load(local_example.replace("refresh_delay: 5s", "refresh_delay: 0.3s"))
-    manager = {
-        "@type": f"{envoy.TYPES}.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
-        "stat_prefix": "out",
-        **{name: config.pop(name) for name in ("rds", "http_filters")},
-    }
-    registry = {"address": {"socket_address": {"address": "127.0.0.1", "port_value": port}}}
-    anywhere = {"socket_address": {"address": "127.0.0.1", "port_value": 0}}
-    return {
-        **config,
-        "admin": {"address": anywhere},
-        "static_resources": {
-            "clusters": [
-                {"name": HOST, "type": "STATIC", "connect_timeout": "2s", "load_assignment": {
-                    "cluster_name": HOST, "endpoints": [{"lb_endpoints": [{"endpoint": registry}]}]}}
-            ],
-            "listeners": [
-                {"name": "out", "address": anywhere,
-                 "filter_chains": [{"filters": [{"name": "hcm", "typed_config": manager}]}]}
-            ],
-        },
-    }  # fmt: skip

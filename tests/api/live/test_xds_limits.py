@@ -11,7 +11,7 @@ import pytest
 from registry.models import Integration
 from tests import landscape
 from tests.api.conftest import TokenFactory
-from tests.api.live.test_xds import run_envoy
+from tests.api.live.envoy import run_envoy
 
 pytestmark = pytest.mark.programs
 

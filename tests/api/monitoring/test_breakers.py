@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models import Integration, TrafficMinute
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, IntegrationReport
-from tests.api.monitoring.test_metrics import scrape_metrics
+from tests.api.monitoring.scraping import scrape_metrics
 from tests.landscape import Catalog
 
 pytestmark = [pytest.mark.usefixtures("approved"), pytest.mark.slow]

@@ -14,7 +14,6 @@ from django.core.cache import cache
 from django.db import connection
 from django.test import Client
 from django.utils import timezone
-from prometheus_client.parser import text_string_to_metric_families
 
 from registry import tasks
 from registry.dead_letters import ledger
@@ -23,16 +22,8 @@ from registry.services.background import heartbeats
 from tests import letters
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client
+from tests.api.monitoring.scraping import scrape_metrics
 from tests.queries import QueryLimit
-
-
-def scrape_metrics(client: Client) -> dict[str, float]:
-    text = client.get("/metrics").content.decode()
-    return {
-        f"{sample.name}{{{','.join(f'{k}={v}' for k, v in sample.labels.items())}}}": sample.value
-        for family in text_string_to_metric_families(text)
-        for sample in family.samples
-    }
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport
-from tests.api.monitoring.test_metrics import scrape_metrics
+from tests.api.monitoring.scraping import scrape_metrics
 from tests.landscape import Catalog
 
 PLACE = "contract=payments-api,environment=production,integration=orders-to-payments"

@@ -12,7 +12,7 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, HealthPoi
 from registry.models.monitoring import history
 from registry.services.monitoring import sampling
 from tests import letters
-from tests.api.monitoring.test_metrics import scrape_metrics
+from tests.api.monitoring.scraping import scrape_metrics
 
 pytestmark = pytest.mark.slow
 

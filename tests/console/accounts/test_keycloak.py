@@ -9,8 +9,8 @@ from django.test import Client
 
 from registry.models import Person, ProviderAnswer, SignOff
 from registry.services.accounts import people
+from tests.console.accounts.identity_provider import get_redirect_url, start_signing
 from tests.console.accounts.steps import is_signed_in
-from tests.console.accounts.test_single_sign_on import get_redirect_url, start_signing
 from tests.tools.keycloak import run_keycloak
 
 IN_ID_TOKEN = {"id.token.claim": "true", "multivalued": "true"}

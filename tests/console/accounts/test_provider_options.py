@@ -15,8 +15,7 @@ from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
 from registry.support.errors import Conflict
 from tests import landscape
-from tests.console.accounts.steps import NEW_PASSWORD_FORM, add_app, generate_app_code, is_signed_in, sign_in
-from tests.console.accounts.test_single_sign_on import (
+from tests.console.accounts.identity_provider import (
     GROUPS,
     SIGN,
     get_redirect_url,
@@ -26,6 +25,7 @@ from tests.console.accounts.test_single_sign_on import (
     sign_in_with_sso,
     start_signing,
 )
+from tests.console.accounts.steps import NEW_PASSWORD_FORM, add_app, generate_app_code, is_signed_in, sign_in
 from tests.console.browsing import browse, text
 from tests.queries import QueryLimit
 

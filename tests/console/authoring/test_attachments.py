@@ -10,13 +10,13 @@ from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
+from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import resubmit, upload_file
-from tests.console.authoring.importing.test_imports import get_current_draft
 from tests.console.browsing import browse, markup, text
 from tests.drafts import save_section
-from tests.registry.formats.importers.documents.test_design_documents import AGREEMENT, build_word
-from tests.registry.formats.importers.test_confluence import EXPORTED_PAGE, STORED_PAGE
-from tests.registry.services.review.test_verification import rewrite_checksums, unpack_bundle
+from tests.registry.formats.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
+from tests.registry.formats.importers.documents.sample_documents import AGREEMENT, build_word
+from tests.registry.services.review.bundles import rewrite_checksums, unpack_bundle
 
 PAGE = "/integrations/orders-to-payments/"
 NOTE = {"title": "Scope", "section": "overview", "text": "Refunds are **excluded**. ![Flow](flow.png)"}

@@ -10,26 +10,11 @@ from django.test import Client
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from tests.console import browsing
+from tests.console.authoring.samples import PROTO, SCHEMA
 from tests.console.document.blocks import OpenBlock, PlainForm, load_revision
-from tests.registry.design.definitions import test_graphql, test_proto
+from tests.registry.design.definitions import graphql_samples, proto_samples
 
 DOCUMENT = "/integrations/orders-to-payments/design/"
-PROTO = """syntax = "proto3";
-package stock.v1;
-import "google/protobuf/timestamp.proto";
-// Keeps the shelves.
-service Stock {
-  rpc Reserve (ReserveRequest) returns (Reservation); // Ten minutes.
-  rpc Watch (stream ReserveRequest) returns (stream Reservation);
-}
-message ReserveRequest { map<string, Line> lines = 1; message Line { uint32 count = 1; } }
-message Reservation {
-  State state = 1;
-  oneof until { google.protobuf.Timestamp at = 2; bool never = 3 [deprecated = true]; }
-}
-enum State { OPEN = 0; TAKEN = 1; }
-"""
-SCHEMA = '{"type": "object", "required": ["id"], "properties": {"id": {"type": "integer", "minimum": 3}}}'
 
 
 @pytest.fixture
@@ -79,7 +64,7 @@ def test_unparsable_proto_source_is_shown_verbatim(browser: Client, write: Any) 
 
 
 def test_graphql_is_shown_as_operations_and_types(browser: Client, write: Any) -> None:
-    write({"protocol": "graphql", "definition": {"graphql": test_graphql.SHOP}})
+    write({"protocol": "graphql", "definition": {"graphql": graphql_samples.SHOP}})
     page_text = read(browser)
     assert "Query article id: ID! region: Region = WEST Article One article. old deprecated — Int" in page_text
     assert "Mutation rate id: ID! stars: Int! Article!" in page_text
@@ -131,10 +116,10 @@ SCHEMAS = {
 MARKUP = "<img src=x>"
 HOSTILE: dict[str, dict[str, Any]] = {
     # Browsers never send invalid UTF-8.
-    **{f"proto: {name}": {"proto": source} for name, source in test_proto.HOSTILE.items() if "\ud800" not in source},
+    **{f"proto: {name}": {"proto": source} for name, source in proto_samples.HOSTILE.items() if "\ud800" not in source},
     **{
         f"graphql: {name}": {"graphql": source}
-        for name, source in test_graphql.HOSTILE.items()
+        for name, source in graphql_samples.HOSTILE.items()
         if "\ud800" not in source
     },
     **{

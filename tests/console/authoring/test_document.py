@@ -11,6 +11,7 @@ from registry.design.record import SECTIONS
 from registry.design.record.notes import NoteSection
 from registry.models import Integration, Person, Release, Revision, System
 from registry.services.catalog import entries as catalogs
+from tests.console.authoring.samples import get_document_page
 from tests.console.browsing import browse, text
 from tests.console.document.blocks import DESIGN, parse, run_command
 from tests.drafts import save_section
@@ -48,11 +49,6 @@ Distributed tracing
 Alert routing
 Approval
 """
-
-
-def get_document_page(client: Client, by: Person, query: str = "") -> str:
-    client.force_login(by)
-    return client.get(reverse("design", args=["orders-to-payments"]) + query).content.decode()
 
 
 def list_headings(page: str) -> list[str]:

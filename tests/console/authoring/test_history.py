@@ -1,7 +1,5 @@
 """The time line of changes, and restoring an older version."""
 
-from collections.abc import Callable
-
 import pytest
 from django.test import Client
 
@@ -9,40 +7,24 @@ from console.authoring import timeline
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
-from registry.services.review import reviews, submitting
+from registry.services.review import submitting
 from tests import landscape
+from tests.console.authoring.samples import Signs
+from tests.console.authoring.samples import second as second
 from tests.console.browsing import browse, form, text
 from tests.console.document.blocks import DESIGN, parse, read_text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
-from tests.registry.services.live.test_overrides import PATCH
-from tests.states import shared_fixture
+from tests.registry.services.live.live_steps import PATCH
 
 BASE = "/integrations/orders-to-payments"
 HISTORY, RESTORE = f"{BASE}/changes/", f"{BASE}/restore/"
-Signs = Callable[..., None]
 
 
 @pytest.fixture
 def by_ann(client: Client, ann: Person) -> Client:
     client.force_login(ann)
     return client
-
-
-@shared_fixture
-def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> Integration:
-    """An integration with 1.1 in force, whose first review round was withdrawn after ann had signed."""
-    draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document(sla={"rto": "PT1H"})
-    draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    first = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="An RTO")
-    sign(first, "author")
-    reviews.withdraw(first, by=ann, reason="Too short")
-    draft = Revision.objects.get(pk=draft.pk)
-    document["sla"]["rto"] = "PT4H"
-    draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="A longer RTO"))
-    return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
 
 @pytest.mark.slow

@@ -11,8 +11,8 @@ from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from tests import landscape
-from tests.console.authoring.test_document import get_document_page
-from tests.registry.services.monitoring.test_scenario_results import FAILS, PAID, SCENARIOS
+from tests.console.authoring.samples import get_document_page
+from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 RUN = "https://ci.example.com/run?a=1&b=2"
 

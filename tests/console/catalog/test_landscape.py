@@ -19,16 +19,11 @@ from registry.models.landscape import MapFilters
 from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
+from tests.console.catalog.sample_records import EVENTS
 from tests.queries import QueryLimit
 from tests.reporting import report_minutes
 
 PAGE = "/landscape/"
-EVENTS = {
-    "overview": {"criticality": "high"},
-    "parties": [{"role": "consumer", "system": "mail-service"}, {"role": "provider", "system": "order-service"}],
-    "topics": [{"name": "orders.events", "producer": "order-service"}],
-    "events": [{"name": "order.PLACED", "published_by": "order-service", "consumed_by": ["mail-service"]}],
-}
 
 
 @pytest.fixture

@@ -4,10 +4,9 @@ import pytest
 from django.core.cache import cache
 
 from registry.models import Environment, System
-from registry.services.authoring import integrations
-from tests import landscape
 from tests.change_sets import steps
 from tests.console.browsing import browse, text
+from tests.console.catalog.sample_records import create_call
 from tests.reporting import report_minutes
 
 SYSTEM = "/systems/payment-service/"
@@ -16,20 +15,6 @@ SYSTEM = "/systems/payment-service/"
 @pytest.fixture(autouse=True)
 def without_counted_teams():
     cache.clear()
-
-
-def create_call(consumer, provider, by):
-    """Create a draft whose call makes four attempts. Each system has a team with its own name."""
-    document = landscape.build_document()
-    contract = document["contracts"][0]
-    contract.update(consumer=consumer, provider=provider)
-    contract["policy"]["retry"]["max_retries"] = 3
-    contract["policy"]["timeouts"]["total_ms"] = 30_000
-    for party, system in zip(document["parties"], (consumer, provider), strict=True):
-        party.update(system=system, team=system)
-    return integrations.create(
-        name=f"{consumer} to {provider}", slug=f"{consumer}-{provider}", document=document, by=by
-    )
 
 
 @pytest.fixture

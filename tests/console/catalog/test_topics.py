@@ -1,7 +1,5 @@
 """Topics and events, combined from several design records, with their differences."""
 
-from typing import Any
-
 import pytest
 from django.test import Client
 from django.urls import reverse
@@ -10,45 +8,9 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
 from tests.console.browsing import text
+from tests.console.catalog.sample_records import PLACED, SCHEMA, build_event, build_record, build_topic
 from tests.drafts import save_section
 from tests.queries import QueryLimit
-
-PLACED = "com.example.orders.order.placed.v1"
-SCHEMA = '{"type": "object", "properties": {"total": {"type": "integer", "description": "In cents."}}}'
-
-
-def build_topic(**overrides: Any) -> dict[str, Any]:
-    defaults = {
-        "name": "orders.events",
-        "kind": "topic",
-        "broker": "kafka-main",
-        "partitions": 12,
-        "retention": "P7D",
-        "key": "orderId",
-        "producer": "order-service",
-        "consumer_groups": ["payment-service.orders"],
-        "dead_letter": "orders.events.dead",
-    }
-    return {name: value for name, value in (defaults | overrides).items() if value is not None}
-
-
-def build_event(**overrides: Any) -> dict[str, Any]:
-    defaults = {
-        "name": "order.PLACED",
-        "type": PLACED,
-        "published_by": "order-service",
-        "consumed_by": ["payment-service"],
-        "data_schema": SCHEMA,
-    }
-    return defaults | overrides
-
-
-def build_record(
-    consumer: str, *topics: dict[str, Any], events: list[dict[str, Any]], **sections: Any
-) -> dict[str, Any]:
-    parties = [{"role": "consumer", "system": consumer}, {"role": "provider", "system": "order-service"}]
-    ordering = [{"topic": "orders.events", "guarantee": "strict", "scope": "orderId"}]
-    return {"parties": parties, "topics": list(topics), "events": events, "ordering": ordering, **sections}
 
 
 @pytest.fixture

@@ -10,9 +10,9 @@ from registry.dead_letters.collection import collecting, first_look
 from registry.models import DeadLetterSource, Membership
 from tests import background
 from tests.console.browsing import browse, text
-from tests.console.dead_letters.test_team_sources import DEAD, TOPIC
-from tests.console.dead_letters.test_team_sources import broker as broker
-from tests.console.dead_letters.test_team_sources import valkey as valkey
+from tests.console.dead_letters.team_source import DEAD, TOPIC
+from tests.console.dead_letters.team_source import broker as broker
+from tests.console.dead_letters.team_source import valkey as valkey
 
 pytestmark = pytest.mark.slow
 

@@ -8,12 +8,12 @@ from registry.dead_letters import destinations
 from registry.models import Broker, DeadLetterSource, Environment
 from tests import background
 from tests.console.browsing import browse, form, text
-from tests.console.dead_letters.test_retry_dialog import add_letters, open_dialog, send
-from tests.console.dead_letters.test_retry_dialog import lead as lead
-from tests.console.dead_letters.test_team_sources import RETRY, TOPIC
-from tests.console.dead_letters.test_team_sources import broker as broker
-from tests.console.dead_letters.test_team_sources import source as source
-from tests.console.dead_letters.test_team_sources import valkey as valkey
+from tests.console.dead_letters.dialog_steps import add_letters, open_dialog, send
+from tests.console.dead_letters.dialog_steps import lead as lead
+from tests.console.dead_letters.team_source import RETRY, TOPIC
+from tests.console.dead_letters.team_source import broker as broker
+from tests.console.dead_letters.team_source import source as source
+from tests.console.dead_letters.team_source import valkey as valkey
 from tests.on_call import ops_on_call as ops_on_call
 
 pytestmark = pytest.mark.slow

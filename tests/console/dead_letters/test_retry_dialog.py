@@ -9,43 +9,20 @@ from django.utils import timezone
 
 from registry.brokers.rabbitmq_management import is_match
 from registry.dead_letters import actions, destinations, second_person
-from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
 from registry.services.catalog import entries
 from tests import background
 from tests.console.browsing import browse, form, text
-from tests.console.dead_letters.test_team_sources import DEAD, RETRY, TOPIC
-from tests.console.dead_letters.test_team_sources import broker as broker
-from tests.console.dead_letters.test_team_sources import source as source
-from tests.console.dead_letters.test_team_sources import valkey as valkey
+from tests.console.dead_letters.dialog_steps import add_letters, open_dialog, send
+from tests.console.dead_letters.dialog_steps import lead as lead
+from tests.console.dead_letters.team_source import RETRY, TOPIC
+from tests.console.dead_letters.team_source import broker as broker
+from tests.console.dead_letters.team_source import source as source
+from tests.console.dead_letters.team_source import valkey as valkey
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
-
-
-@pytest.fixture
-def lead(paul, ops_on_call, valkey):
-    """A lead who is on call, in an environment that asks nobody. No consumer has a retry topic to itself."""
-    valkey.xgroup_create(RETRY, "audit")
-    paul.groups.add(*ops_on_call.groups.all())
-    Environment.objects.update(second_person="never")
-    return type(paul).objects.get(pk=paul.pk)
-
-
-def open_dialog(person, source, **query):
-    return browse(person).get(reverse("redrive-new", args=[source.pk], query=query))
-
-
-def send(person, dialog, **fields):
-    fields = form(dialog, "retry") | {"destination": [plan.topic for plan in dialog.context["plans"]]} | fields
-    return browse(person).post(dialog.wsgi_request.get_full_path(), fields | {"act": "send"})
-
-
-def add_letters(valkey, source, count, **headers):
-    for number in range(count):
-        valkey.xadd(DEAD, {"body": f'{{"extra": {number}}}', **headers})
-    collecting.collect(source.pk)
 
 
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):

@@ -1,11 +1,6 @@
 """A team's source: picked from a broker's list, redriven to destinations, and moved to a design later."""
 
-import json
-import os
-from typing import Any
-
 import pytest
-from django.conf import settings
 from django.db import IntegrityError, transaction
 from django.urls import reverse
 from django.utils import timezone
@@ -18,51 +13,33 @@ from registry.dead_letters.collection import collecting, first_look
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector
-from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision, Team
+from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import background, letters
+from tests import background
 from tests.console.browsing import browse, form, text
+from tests.console.dead_letters.team_source import (
+    DEAD,
+    RETRY,
+    TOPIC,
+)
+from tests.console.dead_letters.team_source import (
+    broker as broker,
+)
+from tests.console.dead_letters.team_source import (
+    source as source,
+)
+from tests.console.dead_letters.team_source import (
+    valkey as valkey,
+)
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 
 pytestmark = pytest.mark.slow
 
-TOPIC = f"orders.events.{os.getpid()}"
-DEAD, RETRY = f"{TOPIC}.dead", f"{TOPIC}.billing-retry"
-
 
 @pytest.fixture
 def design_document():
     return redriving.build_document(TOPIC)
-
-
-@pytest.fixture
-def valkey():
-    client = redriving.create_stream().client
-    client.xgroup_create(TOPIC, "billing")
-    client.xgroup_create(RETRY, "billing", mkstream=True)
-    for number, (origin, group) in enumerate(
-        [(TOPIC, "billing"), (TOPIC, "billing"), (TOPIC, "mail"), ("refunds", "")]
-    ):
-        failure: dict[Any, Any] = {"kafka_dlt-original-topic": origin, "kafka_dlt-original-consumer-group": group}
-        client.xadd(
-            DEAD, {"body": json.dumps({"order": number, "email": "pat@example.com"}), "ce_type": "placed", **failure}
-        )
-    yield client
-    client.delete(TOPIC, DEAD, RETRY)
-    client.close()
-
-
-@pytest.fixture
-def broker(catalog, valkey):
-    return letters.create_broker(catalog.environments["production"], slug="valkey", url=settings.REDIS_URL)
-
-
-@pytest.fixture
-def source(broker, paul):
-    team_source = first_look.add_source(Team.objects.get(slug="payments"), broker, place=DEAD, by=paul)
-    DeadLetterSource.objects.update(read_through_at=redriving.get_future_time(2))
-    return team_source
 
 
 def plan_all(source, by, **options):

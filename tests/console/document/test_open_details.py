@@ -9,7 +9,7 @@ from registry.design.rules.base import Catalog
 from registry.models import Organisation, Release
 from registry.services.authoring import revisions
 from tests.console.document.blocks import SLUG, Window, load_revision, start
-from tests.console.monitoring.test_real_calls import submit
+from tests.console.monitoring.submitting import submit
 
 RETRY = {"max_retries": 1, "retry_on_statuses": [500], "retry_on_network_errors": True, "delays_ms": [100]}
 CONTRACT = {"name": "hooks", "protocol": "rest", "errors": [{"status": "404"}], "policy": {"retry": RETRY}}

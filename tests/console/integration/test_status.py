@@ -4,7 +4,7 @@ from django.utils.html import strip_tags
 
 from tests import landscape
 from tests.console.browsing import browse, markup
-from tests.registry.services.review.test_required_signers import submit
+from tests.registry.services.review.signing_steps import submit
 
 
 def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):

@@ -20,7 +20,7 @@ from registry.services.live.instances import Breaker, Counters, IntegrationRepor
 from tests import landscape
 from tests.console.browsing import form, text
 from tests.queries import QueryLimit
-from tests.registry.services.live.test_overrides import PATCH, approve_next
+from tests.registry.services.live.live_steps import PATCH, approve_next
 from tests.states import shared_fixture
 
 SLUG = "orders-to-payments"

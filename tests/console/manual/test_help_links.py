@@ -7,7 +7,7 @@ import pytest
 from console import navigation
 from console.manual import help_links
 from console.urls import urlpatterns
-from tests.console.manual.test_pages import Document
+from tests.console.manual.parsing import Document
 
 ROUTES = [str(pattern.pattern) for pattern in urlpatterns]
 

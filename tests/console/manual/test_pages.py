@@ -3,7 +3,6 @@
 import fnmatch
 import re
 from collections import Counter
-from html.parser import HTMLParser
 from urllib.parse import urljoin, urlsplit
 
 import pytest
@@ -12,24 +11,7 @@ from django.test import Client
 from console.manual import files, pages
 from server.places import PROJECT
 from tests.console.browsing import text
-
-
-class Document(HTMLParser):
-    """The IDs of a page, and the targets of its links and pictures."""
-
-    def __init__(self, html):
-        super().__init__()
-        self.ids, self.targets, self.inline_styles = [], [], []
-        self.feed(html)
-
-    def handle_starttag(self, tag, attrs):
-        attributes = dict(attrs)
-        if "id" in attributes:
-            self.ids.append(attributes["id"])
-        if "style" in attributes:
-            self.inline_styles.append(tag)
-        if tag in ("a", "img"):
-            self.targets.append(attributes.get("href") or attributes["src"])
+from tests.console.manual.parsing import Document
 
 
 @pytest.fixture

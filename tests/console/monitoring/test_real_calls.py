@@ -7,22 +7,15 @@ from django.utils import timezone
 
 from registry.delivery.features import parse_features
 from registry.delivery.reports import LATENCY_BUCKETS_MS, WholeCalls
-from registry.models import Observation, Review, TrafficDay
+from registry.models import Observation, TrafficDay
 from registry.models.monitoring import days
 from registry.services.authoring import revisions
 from registry.services.live import instances
 from registry.services.monitoring import sampling
 from registry.telemetry.counted_calls import add_up
-from tests.console.browsing import browse, form
+from tests.console.browsing import browse
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start
-
-ADDRESS = f"/integrations/{SLUG}"
-
-
-def submit(client):
-    url = f"{ADDRESS}/submit/"
-    client.post(url, form(client.get(url), "submit") | {"change_note": "Measured.", "justification": "Agreed."})
-    return Review.objects.latest("pk")
+from tests.console.monitoring.submitting import ADDRESS, submit
 
 
 @pytest.fixture

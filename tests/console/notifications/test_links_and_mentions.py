@@ -6,7 +6,7 @@ from registry.services.notifications import mentions
 from registry.services.review import pending, reviews, threads
 from tests import landscape
 from tests.console.browsing import browse, markup
-from tests.console.review.test_rounds import REVIEW, submit_again
+from tests.console.review.rounds import REVIEW, submit_again
 
 MENTIONS = {
     "@ann, look": {"ann"},

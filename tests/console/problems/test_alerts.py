@@ -1,26 +1,10 @@
 """Alerts in the list of problems."""
 
-from datetime import timedelta
-
 from django.urls import reverse
-from django.utils import timezone
 
-from registry.models import Alert, Integration, Person
+from registry.models import Integration, Person
 from tests.console.browsing import browse, text
-
-
-def create_alert(integration: Integration, name: str, *, hours: int, ended: bool = False, seen_hours: int = 0) -> Alert:
-    now = timezone.now()
-    return Alert.objects.create(
-        integration=integration,
-        fingerprint=name,
-        name=name,
-        severity="high",
-        summary=f"{name} <b>now</b>",
-        started_at=now - timedelta(hours=hours),
-        ended_at=now if ended else None,
-        seen_at=now - timedelta(hours=seen_hours),
-    )
+from tests.console.problems.firing import create_alert
 
 
 def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integration, mallory: Person) -> None:

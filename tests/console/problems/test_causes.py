@@ -7,7 +7,7 @@ from registry.design.rules.across.landscape import CROSS_RULES, MIRRORS
 from registry.models import SurveyFinding
 from registry.services.authoring import surveys
 from tests.console.browsing import browse, text
-from tests.console.catalog.test_neighborhoods import create_call
+from tests.console.catalog.sample_records import create_call
 
 BANK = "Retries multiply on the way to bank (2 findings)"
 PAYMENTS = "Retries multiply on the way to Payment Service (1 finding)"

@@ -10,9 +10,9 @@ from registry.services.live import overrides
 from registry.services.live.instances import Refusal
 from tests import landscape
 from tests.console.browsing import browse, text
-from tests.console.problems.test_alerts import create_alert
+from tests.console.problems.firing import create_alert
 from tests.queries import QueryLimit
-from tests.registry.services.live.test_overrides import approve_next
+from tests.registry.services.live.live_steps import approve_next
 from tests.reporting import SLUG, report_minutes, send_report
 from tests.telemetry import SLOW, Calls, observe
 

@@ -7,7 +7,7 @@ from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import landscape
 from tests.console.browsing import browse, form, text
-from tests.registry.services.review.test_ceremony import build_record_with_warnings, reword, save
+from tests.registry.services.review.rewording import build_record_with_warnings, reword, save
 
 SUBMIT = "/integrations/orders-to-payments/submit/"
 REVIEW = "/integrations/orders-to-payments/review/"

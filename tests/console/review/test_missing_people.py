@@ -12,8 +12,8 @@ from registry.services.live import overrides
 from registry.services.set_up import organisation
 from tests import landscape
 from tests.console.browsing import browse, form, markup, text
-from tests.console.review.test_rounds import REVIEW
-from tests.registry.services.review.test_required_signers import submit
+from tests.console.review.rounds import REVIEW
+from tests.registry.services.review.signing_steps import submit
 
 INVITE = f"{REVIEW}invite/"
 NEWCOMER = {"name": "Nia North", "email": "nia@example.com"}

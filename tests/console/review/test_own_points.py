@@ -3,7 +3,7 @@
 from registry.models import Review, Thread
 from registry.services.review import pending, threads
 from tests.console.browsing import browse, form, text
-from tests.console.review.test_rounds import REVIEW
+from tests.console.review.rounds import REVIEW
 
 SIGN = f"{REVIEW}sign/approver/"
 OTHER_ROLES = ("author", "consumer_lead", "provider_lead", "platform")

@@ -14,7 +14,7 @@ from registry.services.set_up import organisation
 from tests import landscape
 from tests.console.browsing import form, text
 from tests.queries import QueryLimit
-from tests.registry.services.live.test_overrides import approve_next
+from tests.registry.services.live.live_steps import approve_next
 
 LIVE = "/integrations/orders-to-payments/live/"
 CHANGE = f"{LIVE}change/?environment=production"

@@ -4,23 +4,11 @@ import pytest
 
 from registry.formats.importers import Folder
 from registry.models import Revision
-from registry.services.authoring import description_updates, revisions
-from registry.services.review import reviews, submitting
+from registry.services.authoring import description_updates
+from registry.services.review import reviews
 from tests.console.browsing import browse, text
 from tests.console.document.blocks import Window, parse, read_text
-from tests.drafts import save_section
-
-REVIEW = "/integrations/orders-to-payments/review/"
-
-
-def submit_again(review, by, **overview):
-    review.refresh_from_db()
-    if review.is_open:
-        reviews.withdraw(review, by=by, reason="Not ready")
-    draft = Revision.objects.get(pk=review.revision_id)
-    draft = save_section(draft, "overview", draft.document["overview"] | overview, by=by, if_match=draft.etag)
-    reasons = {finding.key: "As agreed." for finding in revisions.list_findings(draft)}
-    return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Again", justifications=reasons)
+from tests.console.review.rounds import REVIEW, submit_again
 
 
 def find_changes_url(page, answer):

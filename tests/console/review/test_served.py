@@ -8,19 +8,16 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Environment, Event, Integration, Release, Review, Revision, ScheduledRelease, SignOff
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases, rollouts, schedules
-from registry.services.review import submitting
 from tests.console.browsing import form, markup, text
+from tests.console.review.releases import BASE, REVIEW, SIGN, SUBMIT, roll_back, start_draft, submit
 from tests.fleet import Fleet
 from tests.queries import QueryLimit
-from tests.registry.services.live.test_overrides import approve_next
+from tests.registry.services.live.live_steps import approve_next
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.slow
 
-BASE = "/integrations/orders-to-payments"
-SUBMIT, REVIEW, SIGN = f"{BASE}/submit/", f"{BASE}/review/", f"{BASE}/review/sign/approver/"
 FIRST_ROLES = ("author", "consumer_lead", "provider_lead", "platform")
 
 
@@ -35,27 +32,8 @@ def get_environment(slug="production"):
     return Environment.objects.get(slug=slug)
 
 
-def roll_back(by, slug="production"):
-    first = Release.objects.filter(environment__slug=slug).earliest("number")
-    return releases.roll_back(first, by=by, reason="Checkouts time out")
-
-
 def read_settings(slug="production"):
     return json.loads(bytes(Release.objects.filter(environment__slug=slug).latest("number").body))
-
-
-def start_draft(by, *, name="payments-api", **timeouts):
-    """Start a draft that changes a word of the purpose, and these timeouts."""
-    draft = revisions.start_draft(Integration.objects.get(), by=by)
-    document = json.loads(json.dumps(draft.document).replace('"payments-api"', f'"{name}"'))
-    document["overview"]["purpose"] += " Really."
-    document["contracts"][0]["policy"]["timeouts"] |= timeouts
-    return revisions.save(draft, document, by=by, if_match=draft.etag)
-
-
-def submit(draft, by):
-    reasons = {finding.key: "It is a test." for finding in revisions.list_findings(draft)}
-    return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Typo", justifications=reasons)
 
 
 def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, zoe, sign):

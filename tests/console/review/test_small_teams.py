@@ -16,7 +16,7 @@ from registry.services.review import reviews
 from registry.services.set_up import organisation
 from tests import landscape
 from tests.console.browsing import browse, form, text
-from tests.registry.services.review.test_required_signers import submit
+from tests.registry.services.review.signing_steps import submit
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW = f"{BASE}/submit/", f"{BASE}/review/"

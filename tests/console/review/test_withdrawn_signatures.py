@@ -16,8 +16,8 @@ from registry.services.signers import list_signers
 from registry.support.errors import Conflict
 from tests import landscape
 from tests.console.browsing import browse, text
-from tests.console.review.test_rounds import REVIEW, submit_again
-from tests.registry.services.review.test_required_signers import submit
+from tests.console.review.rounds import REVIEW, submit_again
+from tests.registry.services.review.signing_steps import submit
 
 WITHDRAW = f"{REVIEW}withdraw-signature/"
 

@@ -7,8 +7,6 @@ import io
 import json
 import zlib
 from dataclasses import replace
-from datetime import UTC, datetime
-from decimal import Decimal
 
 import fastavro
 import pytest
@@ -24,18 +22,10 @@ from registry.dead_letters.content import masking
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import EncodeError, WriterSchema, xml_fields
 from registry.dead_letters.decoding.base import MAX_EXPANDED_SIZE, NoSchemas
+from tests.registry.dead_letters.sample_order import ORDER, ORDER_FIELDS
 from tests.serializers import ORDER_AVRO, ORDER_PROTO, Producer, compile_proto
 
 JSON = '{"name": "Zoë", "order": 7}'
-ORDER = {
-    "number": "A-1042",
-    "total": Decimal("123456789012345678.90"),
-    "placed_at": datetime(2026, 1, 1, tzinfo=UTC),
-    "state": "NEW",
-    "customer": {"email": "pat@example.com"},
-    "receipt": b"\xff\x00",
-}
-ORDER_FIELDS = ORDER | {"total": "123456789012345678.90", "placed_at": 1_767_225_600_000, "receipt": "/wA="}
 
 
 class Registered(NoSchemas):

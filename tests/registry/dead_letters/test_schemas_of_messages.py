@@ -21,7 +21,7 @@ from registry.support.errors import Invalid
 from tests import landscape, letters
 from tests.console.browsing import browse, text
 from tests.on_call import ops_on_call  # noqa: F401
-from tests.registry.dead_letters.test_decoding import ORDER, ORDER_FIELDS
+from tests.registry.dead_letters.sample_order import ORDER, ORDER_FIELDS
 from tests.serializers import ORDER_AVRO, Producer, answer_for
 
 pytestmark = pytest.mark.slow

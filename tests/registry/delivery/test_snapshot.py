@@ -8,16 +8,9 @@ import pytest
 
 from registry.delivery.snapshot import Change, Snapshot, TokenRow
 from registry.delivery.wire import Release, prepare_release
+from tests.registry.delivery.sample_releases import build_release
 
 ALL = b"/api/v1/settings"
-
-
-def build_release(
-    integration: str, number: int, *parties: str, environment: str = "production", epoch: int = 1
-) -> Release:
-    body = json.dumps({"integration": integration, "release": number}).encode()
-    sha256 = hashlib.sha256(body).hexdigest()
-    return Release(environment, integration, number, epoch, sha256, body, "k", "s", frozenset(parties))
 
 
 def build_token(secret: str, system: str, *, ends_at: float = float("inf"), pk: int = 1) -> TokenRow:

@@ -7,7 +7,7 @@ import pytest
 from registry.delivery import snapshot_file
 from registry.delivery.release_loading import FeedState, Mark, Marks
 from registry.delivery.snapshot import TokenRow
-from tests.registry.delivery.test_snapshot import build_release
+from tests.registry.delivery.sample_releases import build_release
 
 RELEASES = [
     build_release("orders", 4, "shop", "bank"),

@@ -8,7 +8,7 @@ from registry.design.definitions import schemas
 from registry.design.record import documents, pointers
 from registry.design.rules import check
 from registry.formats.pasted import curl
-from tests.registry.design.rules.test_template import edit
+from tests.registry.design.rules.filled_template import edit
 from tests.registry.formats.exporters.samples import export
 
 COMMENTED = '{"url": "https://a.example/*b*/", // the "page\n/* in\ncents */ "amount": 5}'

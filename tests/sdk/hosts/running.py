@@ -21,7 +21,7 @@ from server.places import PROJECT, PYTHON_SDK
 from tests.image.images import TOOLS
 from tests.programs import find_program
 from tests.sdk.languages import run_command
-from tests.sdk.test_process_models import write_examples
+from tests.sdk.process_examples import write_examples
 
 NODE_SDK = PROJECT / "sdk" / "node"
 UWSGI = "uwsgi --http-socket {address} --master --processes 2 --threads 2 --enable-threads --module {module}:app"

@@ -10,7 +10,7 @@ import pytest
 
 from server.launching.forks import CAN_FORK
 from server.launching.ports import find_free_port
-from tests.server.test_web_processes import Site, is_up, wait_until
+from tests.server.sites import Site, is_up, wait_until
 
 pytestmark = pytest.mark.skipif(not CAN_FORK, reason="only Linux forks")
 

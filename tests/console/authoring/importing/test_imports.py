@@ -14,13 +14,14 @@ from registry.formats.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
 from registry.services.review import submitting
 from tests import landscape
-from tests.api.authoring.test_imports import BODIES
+from tests.api.authoring.import_bodies import BODIES
+from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
 from tests.console.browsing import form, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
-from tests.registry.formats.importers.test_keyless_writes import PAYOUTS, describe, list_repeated_calls
+from tests.registry.formats.importers.keyless_writes import PAYOUTS, describe, list_repeated_calls
 
 
 @pytest.fixture
@@ -28,12 +29,6 @@ def browser(client: Client, ann: Person, catalog: landscape.Catalog) -> Client:
     """Ann's browser."""
     client.force_login(ann)
     return client
-
-
-def get_current_draft(slug: str) -> Revision:
-    draft = Integration.objects.select_related("current").get(slug=slug).current
-    assert draft is not None
-    return draft
 
 
 # --- the pages --------------------------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ from openpyxl.styles import Font
 
 from registry.models import Integration
 from registry.services.authoring import landscape_imports, uploads
+from tests.console.authoring.importing.imported import load_draft, load_roles
 
 SHEET = "Source,Target,Method,Status\nLedger,Bank,SFTP PGP,Live\nKiosk,Prices,REST,*Retired*\n"
 FIRST_ROW = f"{uploads.PASTED}, line 1"
@@ -35,14 +36,6 @@ def tick_rows(response):
     return {
         box["name"]: box["value"] for box in BeautifulSoup(response.text, "html.parser").select(".live-setting input")
     }
-
-
-def load_draft(slug):
-    return Integration.objects.get(slug=slug).current
-
-
-def load_roles(slug):
-    return {party.system: party.role for party in load_draft(slug).record.parties}
 
 
 @pytest.mark.slow

@@ -13,11 +13,11 @@ from registry.services.review import submitting
 from tests.console.browsing import browse
 from tests.console.document.blocks import PlainForm, insert_usual
 from tests.registry.formats.importers.corpus import LARGE_API, sample
-from tests.registry.formats.importers.test_against_file import KEY, READ, WRITE, describe_calls, describe_place
-from tests.registry.formats.importers.test_real_files import EXPECTED
+from tests.registry.formats.importers.described_calls import KEY, READ, WRITE, describe_calls, describe_place
+from tests.registry.formats.importers.public_files import EXPECTED
 
+from .imported import get_current_draft
 from .previews import resubmit, upload_file
-from .test_imports import get_current_draft
 
 pytestmark = pytest.mark.slow
 IMPORT = "/integrations/slots/import/"

@@ -4,12 +4,12 @@ import pytest
 from django.urls import reverse
 
 from registry.models import Revision
+from tests.console.authoring.importing.imported import LIMITED
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import text as read_page
-from tests.registry.formats.importers.documents.test_shapes import CONTRACT
+from tests.registry.formats.importers.documents.document_shapes import CONTRACT
 
 OVERVIEW = "\n\n## 1. Overview\n\nType: Synchronous\n\nCriticality: Low\n\nRTO: 2h"
-LIMITED = f"{CONTRACT}#### Timeouts\n\nRead timeout: 9s\n\nTotal timeout: 50s\n\nThe total is not agreed."
 ANSWERS = {"create": "1", "name": "Refunds", "own": "payment-service", "other": "order-service"}
 
 

@@ -29,35 +29,21 @@ from registry.brokers import (
 )
 from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
+from tests.registry.dead_letters.brokers.broker_kinds import QUEUES, WORLDS
 from tests.registry.dead_letters.brokers.worlds import (
-    ClassicWorld,
     KafkaWorld,
     Message,
-    NatsWorld,
-    QuorumWorld,
     RabbitWorld,
-    RedisStreamsWorld,
     SqsWorld,
-    StreamWorld,
     World,
     wait_until,
 )
 
 pytestmark = pytest.mark.brokers
 
-WORLDS = {
-    "redis-streams": (RedisStreamsWorld, None),
-    "nats": (NatsWorld, servers.run_nats),
-    "kafka": (KafkaWorld, servers.run_mock_kafka),
-    "sqs": (SqsWorld, servers.run_sqs),
-    "rabbitmq-quorum": (QuorumWorld, servers.run_rabbitmq),
-    "rabbitmq-classic": (ClassicWorld, servers.run_rabbitmq),
-    "rabbitmq-stream": (StreamWorld, servers.run_rabbitmq),
-}
 LOGS = ["redis-streams", "nats", "kafka", "rabbitmq-stream"]
 BOUNDED = ["kafka", "rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"]
 """The brokers whose modules limit a batch to MAX_BYTES."""
-QUEUES = ["sqs", "rabbitmq-quorum", "rabbitmq-classic"]
 HEADERS: list[tuple[str, Value]] = [
     ("", "no name"),
     (" ", "x"),

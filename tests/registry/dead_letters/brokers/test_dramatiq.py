@@ -9,9 +9,9 @@ from registry.dead_letters.collection import collecting
 from registry.models import DeadLetterSource
 from tests import background
 from tests.registry.dead_letters.brokers import servers, worlds
+from tests.registry.dead_letters.brokers.applications import read_work, wait_for
 from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
 from tests.registry.dead_letters.brokers.on_call import founder as founder
-from tests.registry.dead_letters.brokers.test_real_applications import read_work, wait_for
 
 pytestmark = pytest.mark.brokers
 

@@ -13,7 +13,7 @@ from registry.models import Event, Team
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.file_host import file_host as file_host
-from tests.registry.dead_letters.brokers.test_contract import QUEUES, WORLDS
+from tests.registry.dead_letters.brokers.broker_kinds import QUEUES, WORLDS
 from tests.registry.dead_letters.brokers.worlds import generate_name, wait_until
 
 pytestmark = pytest.mark.brokers

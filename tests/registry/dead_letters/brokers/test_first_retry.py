@@ -13,9 +13,9 @@ from registry.models import DeadLetterSource, RedriveJob
 from tests import background
 from tests.console.browsing import text
 from tests.registry.dead_letters.brokers import servers, worlds
+from tests.registry.dead_letters.brokers.applications import TOOLS, read_work, wait_for
 from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
 from tests.registry.dead_letters.brokers.on_call import founder as founder
-from tests.registry.dead_letters.brokers.test_real_applications import TOOLS, read_work, wait_for
 from tests.tools import jars
 
 pytestmark = pytest.mark.brokers

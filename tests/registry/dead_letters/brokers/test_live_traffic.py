@@ -11,8 +11,8 @@ from registry.models import DeadLetter, Notice, RedriveJob
 from tests import background
 from tests.registry.dead_letters.brokers import on_call, servers
 from tests.registry.dead_letters.brokers.on_call import founder as founder
-from tests.registry.dead_letters.brokers.test_set_ups import build_python_command
-from tests.registry.dead_letters.brokers.test_set_ups import scenario as scenario
+from tests.registry.dead_letters.brokers.set_ups import build_python_command
+from tests.registry.dead_letters.brokers.set_ups import scenario as scenario
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 

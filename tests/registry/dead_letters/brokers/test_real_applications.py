@@ -1,11 +1,8 @@
 """Real applications fail, and on call redrives one cause to the consumer that failed. There is no design."""
 
 import json
-import re
 import subprocess
 import sys
-import time
-from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -13,33 +10,22 @@ from django.urls import reverse
 
 from registry.dead_letters.collection import collecting
 from registry.models import DeadLetterSource, RedriveJob, Team
-from tests import background, tools
+from tests import background
 from tests.console.browsing import browse, form, text
 from tests.file_host import file_host as file_host
 from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.brokers import servers, worlds
-from tests.registry.dead_letters.brokers.test_round_trip import create_topics
+from tests.registry.dead_letters.brokers.applications import TOOLS, read_work, wait_for
+from tests.registry.dead_letters.brokers.topics import create_topics
 from tests.tools import jars
 
 pytestmark = pytest.mark.brokers
 
-TOOLS = Path(tools.__file__).parent
 FIELDS = [{"name": name, "type": "string"} for name in ("number", "email", "currency", "country")]
 SCHEMA = json.dumps({"type": "record", "name": "Order", "namespace": "shop", "fields": FIELDS})
 ALL_BILLED = [f"billed A-{number}" for number in range(1040, 1046)]
 ALL_SHIPPED = [f"shipped A-{number}" for number in (1040, 1041, 1043, 1044)]
-
-
-def wait_for(is_done) -> None:
-    deadline = time.monotonic() + 90
-    while not is_done():
-        assert time.monotonic() < deadline
-        time.sleep(0.2)
-
-
-def read_work(log: Path) -> list[str]:
-    return sorted(re.findall(r"^(?:billed|shipped) A-\d+$", log.read_text(), re.MULTILINE))
 
 
 class Incident:

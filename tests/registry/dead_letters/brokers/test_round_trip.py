@@ -13,7 +13,6 @@ from urllib.parse import urlsplit
 import pika
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 from nats.js.api import StreamConfig
 
 from registry.brokers import BrokerMessage, QueueAddress
@@ -23,6 +22,7 @@ from registry.dead_letters.redrives import jobs
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import letters
 from tests.registry.dead_letters.brokers import servers, worlds
+from tests.registry.dead_letters.brokers.topics import create_topics
 from tests.registry.dead_letters.brokers.worlds import wait_until
 from tests.registry.dead_letters.redrives import redriving
 
@@ -119,13 +119,6 @@ def generate_value(dice: random.Random) -> bytes:
 
 def is_added(name: str | bytes) -> bool:
     return (name if isinstance(name, str) else name.decode("latin-1")).startswith(("x-registry-", "message-id"))
-
-
-def create_topics(server: str, *names: str, partitions: int = 1, max_bytes: int = 12_000_000) -> None:
-    admin = AdminClient({"bootstrap.servers": server, "log_level": 0})
-    topics = [NewTopic(name, partitions, 1, config={"max.message.bytes": str(max_bytes)}) for name in names]
-    for creation in admin.create_topics(topics).values():
-        creation.result(30)
 
 
 def read_topic(server: str, name: str, count: int, *, partitions: int = 1) -> list[Any]:

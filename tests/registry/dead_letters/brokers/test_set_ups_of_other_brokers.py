@@ -7,14 +7,14 @@ import pytest
 from registry.models import DeadLetter
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.on_call import founder as founder
-from tests.registry.dead_letters.brokers.test_round_trip import create_topics
-from tests.registry.dead_letters.brokers.test_set_ups import (
+from tests.registry.dead_letters.brokers.set_ups import (
     ORDERS,
     build_java_command,
     build_node_command,
     build_python_command,
 )
-from tests.registry.dead_letters.brokers.test_set_ups import scenario as scenario
+from tests.registry.dead_letters.brokers.set_ups import scenario as scenario
+from tests.registry.dead_letters.brokers.topics import create_topics
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 

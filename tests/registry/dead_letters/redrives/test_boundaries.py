@@ -11,8 +11,8 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.support.errors import Conflict
 from tests import letters
 from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.progressing import gather
 from tests.registry.dead_letters.redrives.redriving import list_states
-from tests.registry.dead_letters.redrives.test_safeguards import gather
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.registry.dead_letters.brokers.on_call import open_dialog, open_retry, submit
 from tests.registry.dead_letters.redrives import redriving
-from tests.registry.dead_letters.redrives.test_watching import run_cycles
+from tests.registry.dead_letters.redrives.progressing import run_cycles
 
 pytestmark = pytest.mark.slow
 

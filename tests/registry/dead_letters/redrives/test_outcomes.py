@@ -6,9 +6,8 @@ from django.utils import timezone
 from registry.dead_letters.redrives import claiming, jobs, leases, returns, settling
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult
 from tests import letters
+from tests.registry.dead_letters.redrives.progressing import build_returned_message, gather
 from tests.registry.dead_letters.redrives.redriving import list_states, release_lease
-from tests.registry.dead_letters.redrives.test_returns import build_returned_message
-from tests.registry.dead_letters.redrives.test_safeguards import gather
 
 pytestmark = pytest.mark.slow
 

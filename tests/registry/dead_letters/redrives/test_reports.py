@@ -9,8 +9,7 @@ from registry.models import Event, Notice, OutboxMessage, Person
 from registry.services.audit import chat_messages
 from tests import letters
 from tests.console.browsing import browse, form, text
-from tests.registry.dead_letters.redrives.test_results import wait
-from tests.registry.dead_letters.redrives.test_watching import run_cycles
+from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 
 pytestmark = pytest.mark.slow
 

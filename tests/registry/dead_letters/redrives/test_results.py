@@ -12,8 +12,8 @@ from registry.models import DeadLetterSource, RedriveJob
 from registry.support.errors import NotAllowed
 from tests import letters
 from tests.console.browsing import browse, form, text
+from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 from tests.registry.dead_letters.redrives.redriving import get_future_time, list_states
-from tests.registry.dead_letters.redrives.test_watching import let_time_pass, run_cycles
 
 pytestmark = pytest.mark.slow
 
@@ -24,12 +24,6 @@ def letter(source, start_redrive):
     sent_letter = letters.create_letter(source, body=b'{"order": 1, "total": 2.50}', key=b"a", ordering_key="a")
     assert run_cycles(start_redrive()).state == "finished"
     return sent_letter
-
-
-def wait(seconds=601):
-    job = run_cycles(RedriveJob.objects.latest("pk"), 1)
-    let_time_pass(seconds)
-    return run_cycles(job)
 
 
 def test_unknown_result_keeps_its_content_and_a_late_acknowledgement_counts(letter, source, stream):

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage, Headers
+from registry.brokers import BrokerMessage
 from registry.dead_letters import actions
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import gathering, jobs, leases, recovery, results, returns, sending, settling, waves
@@ -18,6 +18,7 @@ from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt
 from registry.support.errors import Conflict
 from tests import letters as factories
 from tests.letters import count_imbalance
+from tests.registry.dead_letters.redrives.progressing import build_headers, build_returned_message
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
     Stream,
@@ -38,14 +39,6 @@ def sent_attempt(source: DeadLetterSource, stream: Stream, start_redrive: StartR
     """The attempt of a message that was redriven."""
     sending.advance(start_redrive(factories.create_letter(source)).pk)
     return RedriveAttempt.objects.select_related("letter", "item").get()
-
-
-def build_headers(attempt: RedriveAttempt) -> Headers:
-    return (("x-registry-attempt", str(attempt.pk)), ("x-registry-root", str(attempt.letter_id)))
-
-
-def build_returned_message(attempt: RedriveAttempt, *extra_headers: tuple[str, str]) -> BrokerMessage:
-    return BrokerMessage("1-1", b"{}", (*build_headers(attempt), *extra_headers), message_id=attempt.wire_id)
 
 
 @pytest.mark.slow

@@ -1,26 +1,18 @@
 """What keeps a redrive from sending the wrong messages, in the wrong order, or without a second person."""
 
-import math
 from datetime import timedelta
 
 import pytest
 from django.utils import timezone
 
 from registry.dead_letters import actions, destinations, edits
-from registry.dead_letters.redrives import claiming, gathering, jobs, leases, recovery, sending, settling, waves
+from registry.dead_letters.redrives import claiming, jobs, leases, recovery, sending, settling, waves
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult
 from registry.support.errors import Conflict
 from tests import letters
 from tests.registry.dead_letters.redrives import redriving
-
-
-def gather(job):
-    """Queue the messages without sending them, and return the worker's lease."""
-    lease = leases.take(job.pk)
-    assert lease
-    gathering.gather(lease, math.inf)
-    return lease
+from tests.registry.dead_letters.redrives.progressing import gather
 
 
 def test_a_queued_message_is_skipped_if_its_origin_gets_another_destination(source, stream, start_redrive, paul):

@@ -8,7 +8,7 @@ from registry.models import Environment
 from registry.services.set_up import organisation
 from tests import landscape, letters
 from tests.registry.dead_letters.redrives import redriving
-from tests.registry.dead_letters.redrives.test_safeguards import gather
+from tests.registry.dead_letters.redrives.progressing import gather
 
 pytestmark = pytest.mark.slow
 

@@ -1,10 +1,8 @@
 """A redrive waits until its consumer has read the messages, and looks for uncertain ones itself."""
 
-from datetime import timedelta
 from typing import Any
 
 import pytest
-from django.db.models import F
 from django.utils import timezone
 
 from registry.dead_letters import actions
@@ -21,29 +19,17 @@ from registry.models import (
     RedriveJob,
 )
 from registry.support.errors import Conflict, NotAllowed
-from tests import background, letters
+from tests import letters
 from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.progressing import let_time_pass, run_cycles
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
 pytestmark = pytest.mark.slow
 
 
-def run_cycles(job: RedriveJob, count: int = 3) -> RedriveJob:
-    for _ in range(count):
-        RedriveJob.objects.update(next_send_at=None, next_check_at=None, rate_per_minute=60_000)
-        background.drive_redrives()
-    job.refresh_from_db()
-    return job
-
-
 def read_note(job: RedriveJob) -> str:
     [(note, _)] = jobs.load_outlook(run_cycles(job)).notes
     return note
-
-
-def let_time_pass(seconds: int) -> None:
-    past = timedelta(seconds=seconds)
-    RedriveItem.objects.update(read_at=F("read_at") - past, settled_at=F("settled_at") - past)
 
 
 @pytest.fixture

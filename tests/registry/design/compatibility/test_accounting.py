@@ -5,7 +5,7 @@ import pytest
 from registry.design import compatibility
 from registry.design.compatibility import find_worst
 from tests.registry.design.compatibility.comparing import compare_texts
-from tests.registry.design.compatibility.test_formats import build_api, build_get
+from tests.registry.design.compatibility.sample_apis import build_api, build_get
 
 TEXT, INTEGER = {"type": "string"}, {"type": "integer"}
 

@@ -11,6 +11,7 @@ from registry.formats.exporters.asyncapi import write_asyncapi
 from registry.formats.exporters.markdown import Cover
 from registry.formats.exporters.openapi import write_openapi
 from tests.registry.design.compatibility.comparing import compare_texts
+from tests.registry.design.compatibility.sample_apis import build_api, build_get
 
 PROTO = """syntax = "proto3"; package shop;
 service Stock { rpc Watch (Id) returns (Item); rpc Old (Id) returns (Id); }
@@ -21,14 +22,6 @@ message Item { int32 count = 2; string gone = 3; string name = 5; }
 
 def summarize(effects):
     return [(effect.verdict, f"{effect.subject}: {effect.what}", *effect.reaches) for effect in effects]
-
-
-def build_api(paths, **fields):
-    return {"openapi": "3.1.0", "info": {"title": "Shop", "version": "1"}, "paths": paths, **fields}
-
-
-def build_get(schema, **fields):
-    return {"get": {"responses": {"200": {"content": {"application/json": {"schema": schema}}}}, **fields}}
 
 
 def list_errors(imported, *sections):

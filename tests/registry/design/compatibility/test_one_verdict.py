@@ -9,20 +9,12 @@ from registry.design.diff import compare, judge_records
 from registry.design.record import documents
 from registry.formats import importers
 from tests.registry.design.compatibility.comparing import compare_texts
-
-INFO = {"title": "Vans", "version": "1"}
+from tests.registry.design.compatibility.sample_apis import BASIC, INFO, describe_call
 
 
 def describe_events(*names, media_type="application/json"):
     messages = [{"name": name, "contentType": media_type, "payload": {"type": "object"}} for name in names]
     return {"asyncapi": "2.6.0", "info": INFO, "channels": {"vans": {"subscribe": {"message": {"oneOf": messages}}}}}
-
-
-def describe_call(*urls, kind="integer", media_type="application/json", errors=None):
-    responses = {"200": {"content": {media_type: {"schema": {"type": "object"}}}}} | (errors or {})
-    operation = {"parameters": [{"name": "n", "in": "query", "schema": {"type": kind}}], "responses": responses}
-    servers = [{"url": url} for url in urls]
-    return {"openapi": "3.0.3", "info": INFO, "servers": servers, "paths": {"/vans": {"get": operation}}}
 
 
 def describe_self_reference(kind):
@@ -36,7 +28,6 @@ def convert(description):
 
 
 UTF_8, LATIN = "application/json; charset=utf-8", "application/json; charset=iso-8859-1"
-BASIC = {"security": [{"a": []}], "components": {"securitySchemes": {"a": {"type": "http", "scheme": "basic"}}}}
 CHANGES = {
     "behind a file's address": (describe_self_reference("integer"), describe_self_reference("string"), "breaking"),
     "the usual charset of an event": (describe_events("a"), describe_events("a", media_type=UTF_8), "harmless"),

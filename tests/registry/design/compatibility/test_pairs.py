@@ -1,15 +1,10 @@
 """Small pairs of descriptions in every format get the right verdict."""
 
-import json
-from pathlib import Path
-
 import pytest
 
 from registry.design.compatibility import find_worst
 from tests.registry.design.compatibility.comparing import compare_texts
-
-PAIRS = json.loads(Path(__file__).with_name("pairs.json").read_text())
-VERDICTS = {True: "breaking", None: "not_compared", False: "harmless"}
+from tests.registry.design.compatibility.judged_pairs import PAIRS, VERDICTS
 
 
 @pytest.mark.parametrize("pair", PAIRS, ids=[pair["name"] for pair in PAIRS])

@@ -9,53 +9,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record import DesignRecord, pointers
 from registry.design.record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
 from registry.design.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
 from registry.design.rules.across.landscape import MIRRORS
+from tests.registry.design.rules.neighbours import build_contract, build_event_record, build_record, build_topic_record
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT
 FindingRow = tuple[str, Severity, str, str, str, list[str]]
-
-
-def build_contract(
-    consumer: str,
-    provider: str,
-    *,
-    retries: int | None = None,
-    total: int | None = None,
-    limit: int | None = None,
-    accepts: int | None = None,
-    shared: bool | None = None,
-    protocol: str = "rest",
-    environments: list[dict[str, Any]] | None = None,
-) -> dict[str, Any]:
-    """Return a contract with only these values."""
-    policy = {
-        "retry": {"max_retries": retries},
-        "timeouts": {"total_ms": total},
-        "rate_limit": {
-            "requests_per_minute": limit,
-            "provider_requests_per_minute": accepts,
-            "provider_limit_is_shared": shared,
-        },
-        "environments": environments or [],
-    }
-    name = f"{consumer}-{provider}"
-    return {"name": name, "protocol": protocol, "consumer": consumer, "provider": provider, "policy": policy}
-
-
-def build_record(*contracts: dict[str, Any], criticality: str = "", **sections: Any) -> DesignRecord:
-    return documents.parse({"contracts": list(contracts), "overview": {"criticality": criticality}, **sections})
-
-
-def build_topic_record(**fields: Any) -> DesignRecord:
-    return build_record(topics=[{"name": "orders.events", **fields}])
-
-
-def build_event_record(schema: str, kind: str = "com.example.order.placed.v1") -> DesignRecord:
-    return build_record(events=[{"name": "order.PLACED", "type": kind, "data_schema": schema}])
 
 
 def check_first(**told: DesignRecord) -> list[FindingRow]:

@@ -9,8 +9,8 @@ from registry.design.record.findings import Finding, Severity
 from registry.design.rules import RULES, check
 from registry.design.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement, _describe_absence
 
+from .cases import CASES
 from .sample import SAMPLE, edit_sample, list_findings
-from .test_coherence import CASES
 
 EMPTY: dict[str, dict[str, Any]] = {
     "grpc": {"contracts.0.protocol": "grpc"},

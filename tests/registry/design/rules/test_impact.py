@@ -7,7 +7,7 @@ from hypothesis import given
 from registry.design.record import DesignRecord
 from registry.design.record.findings import RelatedPlace
 from registry.design.rules import Facts, Impact, Owner, assess_impact, collect_facts
-from tests.registry.design.rules.test_across import build_contract, build_event_record, build_record, build_topic_record
+from tests.registry.design.rules.neighbours import build_contract, build_event_record, build_record, build_topic_record
 from tests.strategies import records
 
 

@@ -10,9 +10,9 @@ from registry.design.record.findings import Repair
 from registry.design.rules import check
 from tests.strategies import records
 
+from .cases import CASES
+from .filled_template import REST, edit
 from .sample import CATALOG, edit_sample
-from .test_coherence import CASES
-from .test_template import REST, edit
 
 
 def try_repairs(record: DesignRecord) -> set[str]:

@@ -9,8 +9,8 @@ from registry.design.definitions import schemas, sources
 from registry.design.record import documents
 from registry.design.rules import Catalog, check
 from registry.search import pieces
+from tests.registry.design.rules.cases import CASES
 from tests.registry.design.rules.sample import CATALOG, SAMPLE, edit_sample
-from tests.registry.design.rules.test_coherence import CASES
 
 KEPT = SAMPLE["contracts"][0] | {"name": "kept"}
 

@@ -16,16 +16,15 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.policy import Retry
 from registry.design.rules import Catalog, check, merge_equal_findings
 from registry.design.rules.completeness import CRITICALITIES
-from registry.design.skeletons import TEMPLATES, Template, read_yaml
+from registry.design.skeletons import TEMPLATES, Template
 from registry.design.writing.deriving import _follow_delays
 from registry.formats import exporters
 from registry.formats.dialects import DIALECTS
 from registry.formats.exporters.pact import build_pacts
 from tests.registry.design.definitions import protoc
+from tests.registry.design.rules.filled_template import FILLED, RECORD, REST, edit
 from tests.registry.formats.exporters.samples import COVER
 
-FILLED = read_yaml(Path(__file__).with_name("filled_template.yaml"))
-RECORD = documents.parse(FILLED)
 COMPLETE = Catalog(
     systems=frozenset({"returns-portal", "refund-service", "notification-service"}),
     teams=frozenset({"aftersales", "finance-tech"}),
@@ -33,14 +32,6 @@ COMPLETE = Catalog(
     requires_details=False,
 )
 LIGHT = replace(COMPLETE, requires_completeness=False)
-REST = "contracts[refunds-api]"
-
-
-def edit(changes: dict[str, Any]) -> DesignRecord:
-    record = RECORD
-    for pointer, value in changes.items():
-        record = documents.replace_value(record, pointer, value)
-    return record
 
 
 def list_new_findings(changes: dict[str, Any], catalog: Catalog = LIGHT) -> list[Any]:

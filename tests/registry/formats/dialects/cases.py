@@ -7,7 +7,7 @@ from registry.delivery.document import compile_settings
 from registry.design.record import documents
 
 from . import flaky
-from .test_dialects import render
+from .rendering import render
 
 RETRY = {"max_retries": 2, "retry_on_statuses": [503], "strategy": "exponential", "base_delay_ms": 40, "jitter": "none"}
 BREAKER = {"failure_percent": 100, "minimum_calls": 3, "window_seconds": 60, "open_seconds": 60}

@@ -12,7 +12,7 @@ import pytest
 from . import flaky
 from .behaviours import BEHAVIOURS, DROP, Call, compile_behaviours
 from .callers import CALLERS, Request
-from .test_dialects import render
+from .rendering import render
 
 pytestmark = pytest.mark.long("formats")
 

@@ -14,42 +14,21 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Severity
 from registry.design.record.policy import LIVE_PARTS
 from registry.design.rules import check
-from registry.formats.dialects import DIALECTS, Dialect, Rendering, find
+from registry.formats.dialects import DIALECTS, Dialect, Rendering
 from registry.formats.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
 from tests.registry.design.rules.sample import CATALOG, SAMPLE, edit_sample
+from tests.registry.formats.dialects.rendering import (
+    NEWER_SETTINGS,
+    get_losses,
+    parse_yaml,
+    render,
+    render_sample,
+    retry_changes,
+)
 from tests.strategies import records
 
 NAMES = [dialect.name for dialect in DIALECTS]
 FORCED = st.sampled_from([None, "open", "closed"])
-NEWER_SETTINGS: dict[str, Any] = {
-    "contracts.0.policy.retry_budget": {"share_percent": 20, "minimum_retries": 5},
-    "contracts.0.policy.circuit_breaker.consecutive_failures": 7,
-    "contracts.0.policy.circuit_breaker.slow_call_threshold_ms": 1_500,
-    "contracts.0.policy.circuit_breaker.slow_calls_percent": 80,
-    "contracts.0.policy.rate_limit.shared_by_instances": True,
-    "contracts.0.policy.rate_limit.max_concurrent_calls": 40,
-}
-
-
-def render_sample(name: str, changes: dict[str, Any] | None = None, environment: str = "production") -> Rendering:
-    """Convert the sample record with these changes to a dialect."""
-    return render(name, compile_settings(documents.parse(edit_sample(changes or {})), environment))
-
-
-def render(name: str, served: dict[str, Any]) -> Rendering:
-    dialect = find(name)
-    assert dialect is not None
-    return dialect.write(served)
-
-
-def parse_yaml(rendering: Rendering) -> Any:
-    return yaml.safe_load(rendering.text)
-
-
-def get_losses(rendering: Rendering) -> dict[str, tuple[str, Severity]]:
-    return {
-        loss.path.removeprefix("contracts[payments-api]."): (loss.instead, loss.severity) for loss in rendering.losses
-    }
 
 
 @given(records(), FORCED)
@@ -311,7 +290,3 @@ def test_forced_open_breaker_is_a_loss_where_unsupported(name: str) -> None:
 def test_unsupported_protocol_is_reported() -> None:
     rendering = render_sample("nginx", {"contracts.0.protocol": "amqp"})
     assert rendering.losses[0] == Loss("contracts[payments-api]", "AMQP", "nginx doesn't send it.", Severity.WARNING)
-
-
-def retry_changes(changes: dict[str, Any]) -> dict[str, Any]:
-    return {f"contracts.0.policy.retry.{name}": value for name, value in changes.items()}

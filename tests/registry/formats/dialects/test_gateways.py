@@ -13,7 +13,7 @@ from tests.programs import find_program
 
 from . import proxies
 from .cases import check_cases
-from .test_dialects import render_sample
+from .rendering import render_sample
 
 
 @pytest.mark.parametrize(

@@ -17,8 +17,8 @@ from registry.formats.dialects import DIALECTS, Dialect
 
 from . import flaky, proxies
 from .cases import RETRY
-from .test_dialects import NEWER_SETTINGS, get_losses, render, render_sample
-from .test_libraries import open_channel
+from .channels import open_channel
+from .rendering import NEWER_SETTINGS, get_losses, render, render_sample
 
 EXPORT = {"operation": "export", "path": "/shop.Stock/Export", "retry": {"max_retries": 1}}
 WITH_OPERATION = NEWER_SETTINGS | {"contracts.0.policy.operations": [EXPORT | {"timeouts": {"total_ms": 60_000}}]}

@@ -20,7 +20,8 @@ from tests import tools
 from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies
-from .test_dialects import get_losses, parse_yaml, render_sample, retry_changes
+from .channels import open_channel
+from .rendering import get_losses, parse_yaml, render_sample, retry_changes
 
 QUICK = {"base_delay_ms": 60, "max_delay_ms": 500}
 
@@ -33,10 +34,6 @@ def open_sample_channel(provider: flaky.Provider, changes: dict[str, Any]) -> gr
         "grpc-service-config", {"contracts.0.protocol": "grpc", **retry_changes({**QUICK, **changes})}
     ).text
     return open_channel(provider, config)
-
-
-def open_channel(provider: flaky.Provider, config: str) -> grpc.Channel:
-    return grpc.insecure_channel(f"127.0.0.1:{provider.port}", options=[("grpc.service_config", config)])
 
 
 @pytest.mark.slow

@@ -16,7 +16,7 @@ from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies
 from .certificates import Authority
-from .test_dialects import render, render_sample, retry_changes
+from .rendering import render, render_sample, retry_changes
 
 PROXIES = {"envoy": proxies.envoy, "nginx": proxies.nginx, "haproxy": proxies.haproxy}
 GRPC_KEY = (("idempotency-key", "order-7"),)

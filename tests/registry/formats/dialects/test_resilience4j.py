@@ -11,7 +11,7 @@ from registry.design.record import documents
 from tests.registry.design.rules.sample import edit_sample
 from tests.tools import jars
 
-from .test_dialects import render, retry_changes
+from .rendering import render, retry_changes
 
 PROGRAM = Path(__file__).with_name("Resilience4j.java")
 CASES: dict[str, tuple[dict[str, Any], str]] = {

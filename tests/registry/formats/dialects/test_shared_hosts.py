@@ -11,7 +11,7 @@ from registry.design.record import documents
 from registry.formats.dialects import Rendering
 from tests.registry.design.rules.sample import SAMPLE
 
-from .test_dialects import render
+from .rendering import render
 
 HOST = "https://pay.example.com"
 

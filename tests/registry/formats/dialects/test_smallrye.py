@@ -11,7 +11,7 @@ from registry.design.record import documents
 from tests.registry.design.rules.sample import SAMPLE
 from tests.tools import jars
 
-from .test_dialects import render
+from .rendering import render
 
 PROGRAM = Path(__file__).with_name("SmallRye.java")
 RETRIES: dict[str, dict[str, Any]] = {

@@ -14,7 +14,7 @@ from server.places import PROJECT
 from .behaviours import BEHAVIOURS, NEVER, Call, compile_behaviours
 from .callers import CALLERS
 from .meanings import parse_ms
-from .test_dialects import get_losses, render, render_sample
+from .rendering import get_losses, render, render_sample
 
 
 def is_istio_match(match: dict[str, Any], call: Call) -> bool:

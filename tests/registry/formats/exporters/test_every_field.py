@@ -5,36 +5,18 @@ from collections.abc import Iterator
 
 import pytest
 
-from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record import documents, pointers
 from registry.design.record.answers import Answer
 from registry.design.record.base import holds_parts
 from registry.formats.exporters.flow import build_flow
-from registry.formats.exporters.printing.blocks import join_runs
-from registry.formats.exporters.printing.document import build_document
 from registry.formats.importers import read
 from tests.full_record import FULL, choose_value
-from tests.registry.design.rules.test_template import REST, edit
+from tests.registry.design.rules.filled_template import REST, edit
 
-from .samples import COVER, export
-from .test_printing import extract_text
+from .exported_text import extract_text, list_printed_texts, write_text
+from .samples import export
 
 pytestmark = pytest.mark.django_db
-
-
-def list_printed_texts(record: DesignRecord) -> list[str]:
-    """Return what Word and PDF are written from, without pictures and without the hash in the footer."""
-    document = build_document(record, COVER)
-    texts = []
-    for block in (document.facts, *document.blocks):
-        if block.kind != "picture":
-            texts += [block.text, *(join_runs(cell) for row in block.rows for cell in row)]
-    return texts
-
-
-def write_text(name: str, record: DesignRecord) -> str:
-    if name == "markdown":
-        return re.sub(rf"(?s)```mermaid.*?```|<!--.*?-->|{documents.hash_content(record)}", "", export(name, record))
-    return "\n".join(list_printed_texts(record))
 
 
 @pytest.mark.parametrize("name", ["markdown", pytest.param("printed", marks=pytest.mark.long("formats"))])

@@ -8,7 +8,7 @@ from hypothesis import given
 from registry.design.record import DesignRecord, documents
 from registry.formats.exporters.html_page import build_page_css, write_html
 from registry.formats.exporters.markdown import Cover
-from tests.registry.formats.exporters.test_markdown import HEADINGS, SEED
+from tests.registry.formats.exporters.template_headings import HEADINGS, SEED
 from tests.strategies import records
 
 COVER = Cover("Orders </style><script>", "1.0", "2026-01-02", "Ann", "Approved")

@@ -30,7 +30,7 @@ from registry.formats.exporters.landscape import (
     write_landscape_mermaid,
 )
 from tests import tools
-from tests.registry.formats.exporters.test_mermaid import NAMES, collect_examples
+from tests.registry.formats.exporters.diagram_examples import NAMES, collect_examples
 
 SVG = "{http://www.w3.org/2000/svg}"
 

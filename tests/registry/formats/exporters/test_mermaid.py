@@ -1,10 +1,6 @@
 """Diagrams as Mermaid text, checked with Mermaid's own parser."""
 
-from typing import Any
-
 import yaml
-from hypothesis import Phase, given, settings
-from hypothesis import strategies as st
 
 from registry.design.record import DesignRecord, documents
 from registry.formats.exporters.mermaid import Mermaid
@@ -12,10 +8,10 @@ from registry.formats.exporters.saga import write_saga_mermaid
 from registry.formats.exporters.topology import write_topology_mermaid
 from server.places import PROJECT
 from tests import tools
-from tests.strategies import PIECES, records
+from tests.registry.formats.exporters.diagram_examples import NAMES, collect_examples
+from tests.strategies import records
 
 DEMO = PROJECT / "registry" / "demo" / "integrations"
-MANY = settings(database=None, phases=[Phase.explicit, Phase.generate])
 
 
 def list_problems(texts: dict[str, str]) -> dict[str, str]:
@@ -24,19 +20,6 @@ def list_problems(texts: dict[str, str]) -> dict[str, str]:
 
 def draw_diagrams(record: DesignRecord) -> list[str]:
     return [text for text in (write_topology_mermaid(record), write_saga_mermaid(record)) if text]
-
-
-def collect_examples(strategy: st.SearchStrategy[Any], run_settings: settings = MANY) -> list[Any]:
-    """Return all values that a strategy generates, so that one Node.js process can parse all of them."""
-    values: list[Any] = []
-
-    @run_settings
-    @given(strategy)
-    def collect(value: Any) -> None:
-        values.append(value)
-
-    collect()
-    return values
 
 
 def test_every_demo_record_is_accepted() -> None:
@@ -51,12 +34,6 @@ def test_every_demo_record_is_accepted() -> None:
 def test_any_record_is_accepted() -> None:
     texts = [text for record in collect_examples(records()) for text in draw_diagrams(record)]
     assert list_problems({str(place): text for place, text in enumerate(texts)}) == {}
-
-
-NAMES = st.lists(st.sampled_from(PIECES), min_size=1, max_size=4).map("".join) | st.text(
-    st.characters(exclude_categories=["Cs", "Cc"]), min_size=1, max_size=12
-)
-NAMES = NAMES.map(str.strip).filter(str.strip)
 
 
 def test_hostile_names_are_parsed_unchanged() -> None:

@@ -10,7 +10,7 @@ from registry.formats.exporters.flow import build_flow, describe_flow
 from registry.formats.exporters.note_html import render_note
 from tests.full_record import FULL
 
-from .test_every_field import write_text
+from .exported_text import write_text
 
 WORDS_FOR_BLANKS = {"not", "stated", "unnamed", "other", "event", "note", "protocol", "consumer", "provider"}
 """They label a gap, as in “Unnamed event”, and state no fact."""

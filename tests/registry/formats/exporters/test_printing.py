@@ -18,19 +18,12 @@ from registry.formats.exporters.markdown import Material
 from registry.formats.exporters.printing import pictures
 from tests.attached_files import PNG, build_png
 from tests.programs import find_program
+from tests.registry.formats.exporters.exported_text import extract_text
 from tests.registry.formats.exporters.samples import COVER, export, load_demo
 from tests.strategies import records
 
 pytestmark = pytest.mark.django_db
 MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
-
-
-def extract_text(name, content):
-    if name == "pdf":
-        return subprocess.check_output([find_program("pdftotext"), "-raw", "-", "-"], input=content).decode()
-    document = docx.Document(io.BytesIO(content))
-    cells = [cell for table in document.tables for row in table.rows for cell in row.cells]
-    return "\n".join(block.text for block in (*document.paragraphs, *cells, *document.sections[0].footer.paragraphs))
 
 
 @pytest.mark.programs

@@ -11,18 +11,10 @@ from registry.design.rules import check
 from registry.formats.importers import ImportOptions, read
 
 from .corpus import sample
+from .described_calls import FLOW, KEY, READ, SCHEMES, WRITE, describe_calls, describe_place
 from .plain_reading import list_silent_differences
-from .test_real_files import EXPECTED
+from .public_files import EXPECTED
 
-FLOW = {"tokenUrl": "https://auth.example.com/token", "scopes": {"read": "", "write": "", "admin": ""}}
-SCHEMES = {
-    "oauth": {"type": "oauth2", "flows": {"clientCredentials": FLOW}},
-    "key": {"type": "apiKey", "in": "header", "name": "X-Key"},
-    "token": {"type": "apiKey", "in": "query", "name": "token"},
-    "digest": {"type": "http", "scheme": "digest"},
-}
-READ, WRITE = {"oauth": ["read"]}, {"oauth": ["write"]}
-KEY: dict[str, list[str]] = {"key": []}
 SECURITIES = [[], [READ], [WRITE], [KEY], [KEY, READ], [KEY | WRITE], [{}, KEY], [{"token": []}], [{"digest": []}]]
 SLOT = {"type": "object", "properties": {"slot": {"type": "integer"}}}
 ATTRIBUTES = {"properties": {"specversion": {"const": "1.0"}, "type": {"type": "string"}}}
@@ -35,11 +27,6 @@ MESSAGES = [
     {"payload": EXTENDED, "examples": [{"payload": CLOUD_EVENT}]},
     {"$ref": "#/components/messages/shared"},
 ]
-
-
-def describe_calls(paths, **fields):
-    components = {"securitySchemes": SCHEMES}
-    return {"openapi": "3.1.0", "info": {"title": "Slots"}, "paths": paths, "components": components} | fields
 
 
 def describe_messages(channels, protocol="kafka", **server):
@@ -146,12 +133,6 @@ def describe_event(message, address="slots", protocol="kafka", **channel):
 def describe_exchange(kind, address="slots"):
     bindings = {"amqp": {"is": "routingKey", "exchange": {"name": "slots", "type": kind}}}
     return describe_event({"payload": SLOT}, address, "amqp", bindings=bindings)
-
-
-def describe_place(reference, **name):
-    definitions = {"place": {"type": "integer"} | name}
-    properties = {"place": {"$ref": reference}}
-    return {"$id": "file://slot.json", "type": "object", "properties": properties, "definitions": definitions}
 
 
 VALID = {

@@ -1,7 +1,5 @@
 """A page of Confluence reads the same in its storage format and in its export for Word. What is lost is listed."""
 
-from email.message import EmailMessage
-
 import pytest
 
 from registry.design.record.findings import InvalidRecord
@@ -9,14 +7,8 @@ from registry.formats.importers.reading import archives
 from registry.formats.importers.reading.conversion import convert
 from tests.attached_files import PNG, PNG_DIGEST
 
-from .documents.test_design_documents import import_file, map_notes
-
-START = "<h1>Büro link</h1><h2>Scope</h2>"
-
-
-def build_macro(name, body="", **parameters):
-    settings = "".join(f'<ac:parameter ac:name="{key}">{text}</ac:parameter>' for key, text in parameters.items())
-    return f'<ac:structured-macro ac:name="{name}">{settings}{body}</ac:structured-macro>'
+from .confluence_pages import EXPORTED_PAGE, START, STORED_PAGE, build_export, build_macro
+from .documents.sample_documents import import_file, map_notes
 
 
 def build_task(status, body):
@@ -24,18 +16,6 @@ def build_task(status, body):
     return f"<ac:task>{state}<ac:task-body>{body}</ac:task-body></ac:task>"
 
 
-def build_export(body, charset="utf-8", **files):
-    mail = EmailMessage()
-    mail["Subject"] = "Exported From Confluence"
-    mail.set_content(f"<html><body>{body}</body></html>", "html", charset, "quoted-printable")
-    mail.make_related()
-    for name, content in files.items():
-        mail.add_related(content, "application", "octet-stream", headers=[f"Content-Location: file:///C:/{name}"])
-    return mail.as_bytes()
-
-
-STORED_PAGE = f"{START}<p>It is {build_macro('status', title='LIVE')}</p>"
-EXPORTED_PAGE = build_export(f"{START}<p>It is LIVE</p>")
 CODE = "<ac:plain-text-body><![CDATA[<a>\n  <![CDATA[&amp;]]]]><![CDATA[>\n</a>]]></ac:plain-text-body>"
 SPELLINGS = {
     "- ☒ Signed\n- ☐ Tested": (

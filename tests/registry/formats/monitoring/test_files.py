@@ -19,14 +19,11 @@ from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring import RENDERINGS, Subject
 from registry.formats.monitoring.alertmanager import build_configuration
 from registry.formats.monitoring.routes import build_plan
-from tests.registry.formats.monitoring.tools import PLACES, URL, assert_tools_accept, write
+from tests.registry.formats.monitoring.subjects import build_subject
+from tests.registry.formats.monitoring.tools import assert_tools_accept, write
 from tests.strategies import LINES, PIECES, parts
 
 ODD = (*LINES, *PIECES, "a{{ .Bad }}b", "{", "}}", '"', "'", "\\", "a\u2028b", "\U000e0041", "x: y # z", "😀", "{{{")
-
-
-def build_subject(slug: str = "orders-to-payments", name: str = "Orders to payments", **sections: Any) -> Subject:
-    return Subject(slug, name, "1.0", DesignRecord.model_validate(sections), PLACES, URL)
 
 
 def list_demo_subjects() -> list[Subject]:

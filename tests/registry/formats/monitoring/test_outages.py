@@ -2,36 +2,27 @@
 
 import json
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
 
 from registry.formats.monitoring import Subject
 from registry.formats.monitoring.routes import build_plan
-from tests.registry.formats.monitoring.test_files import build_subject
+from tests.registry.formats.monitoring.subjects import (
+    BREAKER,
+    ERROR_RATE,
+    ERRORS,
+    EVERYTHING,
+    FAST,
+    OPEN,
+    SLOWER,
+    SLOWEST,
+    build_contract,
+    build_payments,
+    build_subject,
+)
 from tests.registry.formats.monitoring.tools import assert_tools_accept, write
-from tests.server.test_alerts import promtool
-
-BREAKER = {"name": "integration_circuit_open", "condition": "equals", "threshold": "1", "severity": "critical"}
-ERRORS = {
-    "name": "integration_error_rate",
-    "condition": "above",
-    "threshold": "2",
-    "lasting": "PT5M",
-    "severity": "high",
-}
-EVERYTHING = {"condition": "Anything", "channel": "pagerduty", "target": "on-call"}
-OPEN, ERROR_RATE = "IntegrationCircuitOpen", "IntegrationErrorRate"
-FAST, SLOWER, SLOWEST = (f"IntegrationErrorBudget{window}" for window in ("1h", "6h", "3d"))
-
-
-def build_contract(name: str, delay: int | None, **delays: int) -> dict[str, Any]:
-    environments = [
-        {"environment": environment, "circuit_breaker": {"alert_after_seconds": seconds}}
-        for environment, seconds in delays.items()
-    ]
-    return {"name": name, "policy": {"circuit_breaker": {"alert_after_seconds": delay}, "environments": environments}}
+from tests.server.alert_tools import promtool
 
 
 def format_series(name: str, **labels: str) -> str:
@@ -69,14 +60,6 @@ def simulate_outage(minutes: int, *, total: int) -> dict[str, str]:
         ): f"0x9 100+100x{minutes - 1} {100 * minutes}x{rest}",
         format_series("registry_integration_circuit_open", contract="api"): f"0x9 1x{minutes - 1} 0x{rest}",
     }
-
-
-def build_payments(*routes: dict[str, str]) -> Subject:
-    return build_subject(
-        contracts=[build_contract("api", 120)],
-        sla={"availability_percent": "99.9"},
-        monitoring={"metrics": [ERRORS, BREAKER], "alert_routes": routes},
-    )
 
 
 @pytest.mark.long("telemetry")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from registry.formats.monitoring import RENDERINGS, MonitoredEnvironment, Subject
 from tests.programs import find_program
-from tests.server.test_alerts import promtool
+from tests.server.alert_tools import promtool
 
 PLACES = (
     MonitoredEnvironment("local", False),

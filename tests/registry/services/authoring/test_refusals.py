@@ -25,7 +25,7 @@ from registry.services.authoring import (
 )
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
-from tests.change_sets.test_single_path import FEW_RETRIES, get_contract, reword
+from tests.change_sets.sample_changes import FEW_RETRIES, get_contract, reword
 
 
 def start(consumer, by):

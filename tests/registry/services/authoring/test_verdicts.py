@@ -7,7 +7,6 @@ import subprocess
 import sys
 import zipfile
 from html import unescape
-from typing import Any
 from urllib.parse import quote
 
 import pytest
@@ -25,29 +24,11 @@ from registry.services.review import approvals, evidence, reviews, submitting, v
 from tests import landscape, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
+from tests.registry.services.authoring.described_api import API, MONEY, submit
 
 pytestmark = pytest.mark.slow
 
 PAGES = "/integrations/orders-to-payments"
-MONEY: dict[str, Any] = {"type": "object", "required": ["cents"], "properties": {"cents": {"type": "integer"}}}
-API: dict[str, Any] = {
-    "openapi": "3.1.0",
-    "info": {"title": "Payments", "version": "1"},
-    "servers": [{"url": "https://payments.example.com/v1"}],
-    "paths": {
-        "/payments": {
-            "post": {
-                "parameters": [{"name": "X-Shop", "in": "header", "schema": {"type": "string", "maxLength": 20}}],
-                "requestBody": {"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Money"}}}},
-                "responses": {
-                    "201": {"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Money"}}}},
-                    "400": {"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Problem"}}}},
-                },
-            }
-        }
-    },
-    "components": {"schemas": {"Money": MONEY, "Problem": {"properties": {"title": {"type": "string"}}}}},
-}
 POST = ("paths", "/payments", "post")
 SCHEMAS = ("components", "schemas")
 TENANT = {"name": "tenant", "in": "query", "required": True}
@@ -68,13 +49,6 @@ def sync(content, author, filename="api.json", contract="payments-api"):
     folder = Folder({path: text.encode() for path, text in files.items()}, main=next(iter(files)))
     descriptions = description_updates.read(integration, folder, description_updates.Selection(contract))
     return description_updates.apply(integration, descriptions, by=author)
-
-
-def submit(draft, author, **options):
-    justifications = {finding.key: "Agreed." for finding in revisions.list_findings(draft)}
-    return submitting.submit(
-        draft, by=author, if_match=draft.etag, change_note="Sync", justifications=justifications, **options
-    )
 
 
 @pytest.fixture

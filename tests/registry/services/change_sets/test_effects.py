@@ -13,8 +13,8 @@ from registry.services.review import threads
 from tests.change_sets import steps
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.services.change_sets.actions import submit
-from tests.registry.services.change_sets.test_moving import production as production
-from tests.registry.services.change_sets.test_moving import staged as staged
+from tests.registry.services.change_sets.samples import production as production
+from tests.registry.services.change_sets.samples import staged as staged
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ from registry.services.change_sets import finishing, previews, proposing, readin
 from registry.services.set_up import organisation
 from tests import landscape
 from tests.change_sets import steps
-from tests.change_sets.test_single_path import add_region, get_contract, reword
+from tests.change_sets.sample_changes import add_region, get_contract, reword
 from tests.registry.services.change_sets.actions import API, SLUG, add_house_rule, submit
 
 

@@ -2,33 +2,13 @@
 
 import pytest
 
-from registry.models import Environment, Review
 from registry.services.change_sets import moving
 from registry.services.change_sets.runs import Action
 from registry.services.live import overrides, releases
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
-from tests.change_sets import steps
-from tests.change_sets.test_single_path import shorten_total
-from tests.registry.services.change_sets.actions import SLUG, submit
-from tests.states import shared_fixture
-
-
-@shared_fixture
-def staged(approved, catalog, ann, sign):
-    """A set that was approved as 1.2. Staging has had each version, and Production still serves 1.0."""
-    staging = catalog.environments["staging"]
-    Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
-    sign(steps.submit_alone(steps.edit(SLUG, shorten_total, ann), ann))
-    change_set = steps.start(ann)
-    submit(change_set, ann)
-    sign(Review.objects.open().get())
-    return change_set
-
-
-@pytest.fixture
-def production(staged):
-    return Environment.objects.get(slug="production")
+from tests.registry.services.change_sets.samples import production as production
+from tests.registry.services.change_sets.samples import staged as staged
 
 
 def test_a_rollback_returns_to_the_version_before_the_set(staged, catalog):

@@ -10,7 +10,7 @@ from registry.services.review import grouping
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import submit
-from tests.registry.services.change_sets.test_starting import FACT
+from tests.registry.services.change_sets.samples import FACT
 
 
 def submit_as_set(draft, by):

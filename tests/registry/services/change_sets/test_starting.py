@@ -8,8 +8,7 @@ from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import API, SLUG
-
-FACT = {"api": API, "route": "", "path": "base_urls[production].url", "variant": "", "text": steps.NEW_URL}
+from tests.registry.services.change_sets.samples import FACT
 
 
 def test_only_an_architect_starts_a_set(zoe):

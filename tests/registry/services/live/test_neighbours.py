@@ -13,11 +13,10 @@ from registry.services.live.instances import Refusal
 from registry.services.live.plans.loading import load_state
 from registry.services.review import submitting
 from tests import landscape, letters, states
-from tests.registry.services.live import test_safeguard
-from tests.registry.services.live.test_overrides import PATCH, approve_next
-from tests.registry.services.live.test_release_checks import check_release
-from tests.registry.services.live.test_rollouts import fleet as fleet
-from tests.registry.services.live.test_rollouts import watch_rollout
+from tests.registry.services.live import safeguarded
+from tests.registry.services.live.live_steps import PATCH, approve_next, check_release
+from tests.registry.services.live.watching import fleet as fleet
+from tests.registry.services.live.watching import watch_rollout
 from tests.reporting import send_report
 
 pytestmark = pytest.mark.slow
@@ -65,14 +64,14 @@ def test_ending_an_override_leaves_that_of_another_environment(fleet, catalog, o
 
 def test_an_alert_of_another_integration_does_not_stop_a_rollout(fleet, neighbour, oncall):
     rollout = fleet.start()
-    test_safeguard.report(oncall, minutes=0, integration=neighbour.slug)
+    safeguarded.report(oncall, minutes=0, integration=neighbour.slug)
     assert watch_rollout(rollout) == "running"
 
 
 def test_an_outage_of_another_integration_does_not_excuse_a_rollout(fleet, neighbour, oncall):
-    test_safeguard.report(oncall, minutes=-10, integration=neighbour.slug)
+    safeguarded.report(oncall, minutes=-10, integration=neighbour.slug)
     rollout = fleet.start()
-    test_safeguard.report(oncall, minutes=0)
+    safeguarded.report(oncall, minutes=0)
     assert watch_rollout(rollout) == "rolled_back"
 
 
@@ -86,7 +85,7 @@ def test_an_alert_leads_back_to_a_release_of_its_own_integration_and_environment
     releases.publish(fleet.old, catalog.environments["staging"], by=fleet.by)
     before = releases.get_in_force(fleet.integration, fleet.environment)
     releases.publish(fleet.new, fleet.environment, by=fleet.by)
-    test_safeguard.report(oncall)
+    safeguarded.report(oncall)
     suspicion = safeguard.find_suspicion(fleet.integration.alerts.get())
     assert suspicion and suspicion.before == before
 
@@ -105,7 +104,7 @@ def test_a_lower_version_of_another_integration_is_no_roll_back(fleet, neighbour
 
 
 def test_trouble_elsewhere_does_not_forbid_a_release(fleet, neighbour, oncall):
-    test_safeguard.report(oncall)
+    safeguarded.report(oncall)
     override(fleet.integration, fleet.environment, oncall)
     letters.create_letter(letters.create_source(fleet.integration, letters.create_broker(fleet.environment), by=oncall))
     assert list(check_release(fleet.integration, "production").values()).count("failed") == 3

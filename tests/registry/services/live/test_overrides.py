@@ -10,15 +10,10 @@ from django.utils import timezone
 
 from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Override, Person, Release
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
-from registry.services.review import submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
-
-PATCH: dict[str, Any] = {
-    "contracts": {"payments-api": {"retry": {"max_retries": 0}, "circuit_breaker": {"forced": "open"}}}
-}
+from tests.registry.services.live.live_steps import PATCH, approve_next
 
 
 @pytest.fixture
@@ -218,18 +213,6 @@ def test_database_refuses_invalid_overrides(override: Override, as_owner: None, 
 
 def test_a_clock_that_was_set_back_ends_nothing_early(override: Override) -> None:
     assert overrides.expire_due(at=timezone.now() - timedelta(days=1)) == 0
-
-
-def approve_next(approved: Integration, ann: Person, sign: Any, change: Any, **contract: Any) -> None:
-    draft = revisions.start_draft(approved, by=ann)
-    document = json.loads(json.dumps(draft.document))
-    document["contracts"][0] |= contract
-    if change:
-        change(document["contracts"][0]["policy"])
-    saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [finding for finding in revisions.list_findings(saved) if finding.severity != "hint"]
-    notes = {finding.key: "It is a test." for finding in problems}
-    sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Next", justifications=notes))
 
 
 def add_timeout(override, minutes):

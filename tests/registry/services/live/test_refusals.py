@@ -15,9 +15,9 @@ from registry.services.live.instances import Counters, IntegrationReport
 from registry.services.live.plans import applying
 from registry.services.live.plans.state import RolloutOptions
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests.registry.services.live.test_overrides import PATCH
-from tests.registry.services.live.test_rollouts import fleet as fleet
-from tests.registry.services.live.test_rollouts import watch_rollout
+from tests.registry.services.live.live_steps import PATCH
+from tests.registry.services.live.watching import fleet as fleet
+from tests.registry.services.live.watching import watch_rollout
 
 
 def publish(fleet, **options):

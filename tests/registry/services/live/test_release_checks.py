@@ -5,28 +5,16 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.models import Environment, Integration, Person, Revision
+from registry.models import Environment, Integration, Person
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, release_checks, releases
 from registry.services.live.instances import Breaker, IntegrationReport, Refusal
-from registry.services.live.release_checks import Check
 from tests import letters
 from tests.landscape import Catalog
-from tests.registry.services.live.test_overrides import PATCH
+from tests.registry.services.live.live_steps import PATCH, check_release, get_states
 
 SLUG = "orders-to-payments"
-
-
-def get_states(checks: list[Check]) -> dict[str, str]:
-    assert all(bool(check.fix) == (check.state == "failed") for check in checks)
-    return {check.name: check.state for check in checks}
-
-
-def check_release(integration: Integration, environment: str, revision: Revision | None = None) -> dict[str, str]:
-    target = Environment.objects.select_related("promoted_from").get(slug=environment)
-    assert integration.in_force is not None
-    return get_states(release_checks.check_release(integration, revision or integration.in_force, target))
 
 
 def report(catalog: Catalog, environment: str, name: str = "one", **fields: Any) -> None:

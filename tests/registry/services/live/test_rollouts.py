@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from api.live import shapes
 from registry.delivery.rollouts import Calls, hash_instance_name
-from registry.models import Event, Instance, Integration, Notice, Person, Rollout, System
+from registry.models import Event, Instance, Notice, Person, System
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
@@ -22,21 +22,10 @@ from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet
 from tests.queries import QueryLimit
-from tests.registry.services.live import test_safeguard
-from tests.registry.services.live.test_overrides import PATCH, approve_next
-from tests.states import shared_fixture
-
-
-@shared_fixture
-def fleet(just_now: None, approved: Integration, ann: Person, zoe: Person, sign: Any) -> Fleet:
-    approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
-    return Fleet(zoe)
-
-
-def watch_rollout(rollout: Rollout, *, is_due: bool = False) -> str:
-    rollouts.watch(at=rollout.due_at if is_due else None)
-    rollout.refresh_from_db()
-    return rollout.state
+from tests.registry.services.live import safeguarded
+from tests.registry.services.live.live_steps import PATCH
+from tests.registry.services.live.watching import fleet as fleet
+from tests.registry.services.live.watching import watch_rollout
 
 
 @pytest.mark.slow
@@ -67,7 +56,7 @@ def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Perso
                 "other", IntegrationReport(refused=Refusal(fleet.read_served_settings()["release"], "too low"))
             ),
         ),
-        ("IntegrationErrorRate", lambda: test_safeguard.report(oncall, minutes=0)),
+        ("IntegrationErrorRate", lambda: safeguarded.report(oncall, minutes=0)),
         (fleet.by.name, fleet.by.groups.clear),
     ]
     for reason, cause in troubles:
@@ -81,9 +70,9 @@ def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Perso
 
 
 def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
-    test_safeguard.report(oncall, minutes=-10)
+    safeguarded.report(oncall, minutes=-10)
     rollout = fleet.start()
-    test_safeguard.report(oncall, minutes=0)
+    safeguarded.report(oncall, minutes=0)
     assert watch_rollout(rollout) == "running"
 
 
@@ -207,20 +196,20 @@ def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> N
 
 def test_an_alert_in_another_environment_does_not_roll_the_rollout_back(fleet, oncall):
     rollout = fleet.start()
-    test_safeguard.report(oncall, minutes=0, environment="staging")
+    safeguarded.report(oncall, minutes=0, environment="staging")
     assert watch_rollout(rollout) == "running"
 
 
 @pytest.mark.slow
 def test_an_alert_that_is_not_critical_does_not_stop_a_rollout(fleet, oncall):
     rollout = fleet.start()
-    test_safeguard.report(oncall, minutes=0, severity="high")
+    safeguarded.report(oncall, minutes=0, severity="high")
     assert watch_rollout(rollout) == "running"
 
 
 @pytest.mark.slow
 def test_an_alert_that_ended_long_ago_does_not_stop_a_rollout(fleet, oncall):
-    test_safeguard.report(oncall, minutes=-60)
+    safeguarded.report(oncall, minutes=-60)
     fleet.integration.alerts.update(ended_at=timezone.now() - timedelta(minutes=30))
     assert watch_rollout(fleet.start()) == "running"
 

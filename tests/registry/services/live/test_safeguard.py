@@ -11,12 +11,11 @@ from django.utils import timezone
 from registry.models import Alert, Environment, Event, Integration, Notice, Person, Release, TrafficMinute
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
-from registry.services.monitoring import alerts
-from registry.services.monitoring.alerts import AlertReport
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, text
 from tests.drafts import save_section
+from tests.registry.services.live.safeguarded import report
 from tests.states import shared_fixture
 from tests.telemetry import Calls, observe
 
@@ -53,29 +52,6 @@ def get_served_version() -> str:
     release = releases.get_in_force(Integration.objects.get(), Environment.objects.get(slug="production"))
     assert release is not None
     return release.revision.version
-
-
-def report(
-    by: Person,
-    *,
-    minutes: int = 4,
-    severity: str = "critical",
-    environment: str = "production",
-    name: str = "IntegrationErrorRate",
-    integration: str = "orders-to-payments",
-) -> None:
-    started_at = timezone.now() + timedelta(minutes=minutes)
-    alert = AlertReport(
-        integration=integration,
-        environment=environment,
-        fingerprint=f"f{minutes}",
-        name=name,
-        severity=severity,
-        summary="",
-        started_at=started_at,
-        ended_at=None,
-    )
-    alerts.receive([alert], by=by)
 
 
 @pytest.mark.slow

@@ -22,7 +22,7 @@ from registry.services.authoring import lifecycle
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases, schedules
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests.registry.services.live.test_overrides import approve_next
+from tests.registry.services.live.live_steps import approve_next
 from tests.states import shared_fixture
 
 SOON = timedelta(hours=2)

@@ -14,12 +14,7 @@ from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
 from tests.landscape import Catalog
-
-FAILS, PAID = "Provider returns 500", "An order is paid"
-SCENARIOS = [
-    {"title": PAID, "kind": "happy", "expected": "The money is taken once."},
-    {"title": FAILS, "kind": "error", "expected": "The breaker opens."},
-]
+from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 
 @pytest.fixture

@@ -28,6 +28,7 @@ from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.drafts import save_section
+from tests.registry.services.review.delegating import delegate
 
 Sign = Callable[..., None]
 LIGHT = {"author": 1, "platform": 1, "approver": 1}
@@ -41,12 +42,6 @@ def _no_tries_so_far() -> None:
 def save_rule(by: Person, **fields: Any) -> ApprovalRule:
     defaults: dict[str, Any] = {"name": "Light", "weight": 10, "minimums": LIGHT}
     return approvals.save_rule(by=by, **(defaults | fields))
-
-
-def delegate(holder: Person, to: Person, **fields: Any) -> Delegation:
-    now = timezone.now()
-    defaults: dict[str, Any] = {"to": to, "starts_at": now, "ends_at": now + timedelta(days=7), "reason": "On leave"}
-    return delegations.delegate(by=holder, **(defaults | fields))
 
 
 def submit(draft: Revision, by: Person, **justifications: str) -> Review:

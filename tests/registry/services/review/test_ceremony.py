@@ -8,14 +8,14 @@ from django.utils import timezone
 
 from registry.configuration.resources import RESOURCES
 from registry.design.record.findings import Severity
-from registry.design.skeletons import find_template
 from registry.models import Description, Event, Integration, Organisation, Release
 from registry.services.authoring import labels, plans, revisions
 from registry.services.review import applying, approvals, reviews, submitting
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
-from tests.registry.services.review.test_required_signers import ALL_FIVE, CONSUMER, PROVIDER, sign_as, submit
+from tests.registry.services.review.rewording import build_record_with_warnings, build_rest_record, reword, save
+from tests.registry.services.review.signing_steps import ALL_FIVE, sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 
@@ -29,30 +29,6 @@ def new_rules(ada):
 def alone(new_rules, ann, ada):
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
-
-
-def reword(integration):
-    return {"overview": integration.in_force.document["overview"] | {"purpose": "Take the money once."}}
-
-
-def save(draft, document, author):
-    return revisions.save(draft, document, by=author, if_match=draft.etag)
-
-
-def build_rest_record(criticality):
-    template = find_template("rest")
-    assert template is not None
-    document = template.build_document("orders-to-payments", parties=[CONSUMER, PROVIDER])
-    document["overview"] |= {"purpose": "Take the money.", "criticality": criticality}
-    document["contracts"][0]["base_urls"] = [{"environment": "production", "url": "https://payments.example.com"}]
-    return document
-
-
-def build_record_with_warnings():
-    document = build_rest_record("low")
-    document["contracts"][0]["authentication"] = {"type": "none"}
-    document["contracts"][0]["base_urls"][0]["url"] = "http://payments.example.com"
-    return document
 
 
 @pytest.mark.slow

@@ -11,8 +11,8 @@ from registry.services.live.forecasts import forecast_approval
 from registry.services.review import applying, approvals, invitations, quick_changes, reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
-from tests.registry.services.review.test_approvals import delegate
-from tests.registry.services.review.test_required_signers import sign_as, submit
+from tests.registry.services.review.delegating import delegate
+from tests.registry.services.review.signing_steps import sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 FILE = "orders-to-payments.yaml"

@@ -3,23 +3,21 @@
 import pytest
 from django.test import Client
 
-from registry.access import permissions
 from registry.dead_letters import second_person
-from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
+from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.services import requirements
 from registry.services.accounts import machines
 from registry.services.accounts.people import Access
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals, reviews, submitting
+from registry.services.review import approvals, submitting
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
 from tests.drafts import save_section
+from tests.registry.services.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
 
 pytestmark = pytest.mark.slow
 
-ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)
-CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
 TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}
 REVIEW_PAGE = "/integrations/orders-to-payments/review/"
 
@@ -31,28 +29,6 @@ def tess(catalog, ada):
     team = entries.save_team(slug="treasury", name="Treasury", leads=[lead], by=ada)
     entries.save_system(slug="ledger", name="Ledger", team=team, by=ada)
     return lead
-
-
-def submit(author, **sections):
-    integration = Integration.objects.get()
-    draft = revisions.start_draft(integration, by=author) if integration.in_force else integration.revisions.get()
-    draft = revisions.save(draft, draft.document | sections, by=author, if_match=draft.etag)
-    justifications = {finding.key: "Agreed." for finding in revisions.list_findings(draft)}
-    return submitting.submit(draft, by=author, if_match=draft.etag, change_note="Change", justifications=justifications)
-
-
-def sign_as(review, role, signer):
-    return reviews.sign(review, role=role, by=signer, password=signer.username, seen_hash=review.content_hash)
-
-
-def find_waiting(review, *people):
-    """Return the usernames of those who can sign now, and check that their inboxes agree."""
-    review = Review.objects.get(pk=review.pk)
-    allowed = [
-        person for person in people if any(offer.allowed for offer in permissions.list_role_offers(person, review))
-    ]
-    assert [person for person in people if Review.objects.waiting_for(person)] == allowed
-    return [person.username for person in allowed]
 
 
 def give_payments_to_treasury():

@@ -18,7 +18,7 @@ from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.drafts import save_section
-from tests.registry.services.review.test_required_signers import (
+from tests.registry.services.review.signing_steps import (
     ALL_FIVE,
     CONSUMER,
     PROVIDER,

@@ -5,7 +5,6 @@ import io
 import json
 import subprocess
 import sys
-import zipfile
 from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
@@ -24,6 +23,7 @@ from registry.services.accounts import delegations
 from registry.services.authoring import exports
 from registry.services.review import evidence, reviews, verification
 from registry.support import signing
+from tests.registry.services.review.bundles import rewrite_checksums, unpack_bundle
 
 Break = Callable[[str], None]
 
@@ -124,12 +124,6 @@ def test_command_refuses_invalid_and_unknown_hashes(db: None, argument: str, pro
 # --- without us -----------------------------------------------------------------------------------------------------
 
 
-def unpack_bundle(review: Review, into: Path) -> Path:
-    with zipfile.ZipFile(io.BytesIO(evidence.build_bundle(review))) as archive:
-        archive.extractall(into)
-    return into / evidence.build_folder_name(review)
-
-
 def run_bundle_check(folder: Path, *arguments: str) -> tuple[int, str]:
     """Run the bundle's own check with an isolated Python, without any installed packages."""
     command = [sys.executable, "-I", "-S", str(folder / "check.py"), *arguments]
@@ -157,13 +151,6 @@ def test_a_bundle_of_another_key_is_refused(signed: Review, tmp_path: Path) -> N
 
 def format_json(value: Any) -> str:
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
-
-
-def rewrite_checksums(folder: Path) -> None:
-    """Recreate SHA256SUMS, as a forger would."""
-    files = sorted(path for path in folder.rglob("*") if path.is_file() and path.name != "SHA256SUMS")
-    lines = [f"{check.sha256(path.read_bytes())}  {path.relative_to(folder).as_posix()}\n" for path in files]
-    (folder / "SHA256SUMS").write_text("".join(lines))
 
 
 def forge_review(**changes: Any) -> Callable[[Path], None]:

@@ -4,18 +4,7 @@ import pytest
 
 from registry.design.definitions import proto
 from registry.formats.importers import Folder, ImportOptions, read, read_folder
-
-SHOP = """syntax = "proto3";
-package shop;
-service Catalog { rpc Get (Id) returns (shop.Product); }
-service Payment { rpc Charge (Card) returns (Id); }
-message Id { string id = 1; }
-message Product { map<string, Size> sizes = 1; } // Not a Card.
-enum Size { SMALL = 0; }
-message Card {
-  string card_number = 1;
-}
-"""
+from tests.registry.formats.importers.descriptions.proto_samples import SHOP
 
 
 @pytest.mark.parametrize("name", ["Catalog", "shop.Catalog", "/shop.Catalog/"])

@@ -9,8 +9,8 @@ from registry.design.record.findings import InvalidRecord
 from registry.formats.importers import ImportOptions, Sides, apply_sides, guess_sides, read
 from registry.formats.importers.reading.source import read_source
 
+from ..broken_values import list_paths, replace_at
 from ..corpus import import_sample, read_sample
-from ..test_hostile import list_paths, replace_at
 
 
 def test_swagger_keeps_address_security_and_bodies():

@@ -11,7 +11,7 @@ from registry.formats.importers import Folder, ImportOptions, read, read_folder
 from tests.registry.formats.exporters.samples import export
 
 from ..corpus import get_fields, read_sample
-from . import test_shapes
+from . import document_shapes
 
 
 class LiveValue(NamedTuple):
@@ -75,7 +75,7 @@ def list_placements(value, words):
 
 
 def import_blocks(blocks, name, ticked_lines):
-    content = test_shapes.WRITERS[name]([*test_shapes.START, ("p", "Protocol: REST"), *blocks])
+    content = document_shapes.WRITERS[name]([*document_shapes.START, ("p", "Protocol: REST"), *blocks])
     if isinstance(content, str):
         content = content.encode()
     return read_folder(Folder.from_upload(content, name), options=ImportOptions(ticked_lines=ticked_lines))
@@ -99,7 +99,7 @@ def find_fault(value, words, blocks, name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", test_shapes.WRITERS)
+@pytest.mark.parametrize("name", document_shapes.WRITERS)
 @pytest.mark.parametrize("count", [1, pytest.param(19, marks=pytest.mark.long("sweeps"))])
 def test_a_limited_value_is_absent_or_stands_with_its_words(name, count):
     rng = random.Random(name)
@@ -119,7 +119,7 @@ def test_a_value_without_other_words_needs_no_tick(value):
 
 
 def read_contract(text, ticked_lines=None):
-    imported = read(test_shapes.CONTRACT + text, "a.md", options=ImportOptions(ticked_lines=ticked_lines))
+    imported = read(document_shapes.CONTRACT + text, "a.md", options=ImportOptions(ticked_lines=ticked_lines))
     return imported.document["contracts"][0], imported.document.get("notes")
 
 

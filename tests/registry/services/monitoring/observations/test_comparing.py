@@ -30,7 +30,7 @@ from registry.services.monitoring.observations import adopting, comparing, draft
 from registry.support.errors import Conflict
 from tests import landscape, states
 from tests.registry.formats.monitoring import tools
-from tests.registry.services.live.test_overrides import approve_next
+from tests.registry.services.live.live_steps import approve_next
 from tests.reporting import report_minutes
 from tests.telemetry import SLOW, Calls, list_entries, observe
 

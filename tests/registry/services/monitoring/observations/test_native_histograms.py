@@ -10,7 +10,7 @@ import httpx
 from registry.models import Measurement
 from registry.telemetry.summary import Summary
 from tests import telemetry
-from tests.registry.services.monitoring.observations.test_real_services import wait_until
+from tests.registry.services.monitoring.observations.waiting import wait_until
 
 CONTENT_TYPE = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
 METRIC = "http_client_request_duration_seconds"

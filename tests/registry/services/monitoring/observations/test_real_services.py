@@ -2,7 +2,6 @@
 
 import sys
 import threading
-import time
 from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -23,17 +22,10 @@ from server.launching.ports import find_free_port
 from tests import letters, states, telemetry
 from tests.console.browsing import browse
 from tests.registry.dead_letters.brokers import servers
+from tests.registry.services.monitoring.observations.waiting import wait_until
 from tests.tools import jars
 
 pytestmark = pytest.mark.faults
-MAX_SECONDS = 120
-
-
-def wait_until(is_done, what):
-    deadline = time.monotonic() + MAX_SECONDS
-    while not is_done():
-        assert time.monotonic() < deadline, what
-        time.sleep(0.5)
 
 
 class Provider(BaseHTTPRequestHandler):

@@ -1,0 +1,37 @@
+"""The blocks of the manual that tests run."""
+
+from tests.docs.blocks import BLOCKS, find_block
+
+CALLS = {
+    "first": find_block("README.md", "curl"),
+    "value": find_block("reference/records-api.md", "PATCH"),
+    "confluence": find_block("design/confluence.md"),
+    "rules": find_block("monitor/alerts.md", "curl"),
+    "lists": find_block("reference/configuration.md"),
+    "export": find_block("reference/exports.md"),
+    "report": find_block("reference/live-settings.md", "curl"),
+    "draft": find_block("reference/records-api.md", "PUT"),
+    "import": find_block("reference/records-api.md", "left_out"),
+    "format": find_block("services/generated-files.md"),
+    "read": find_block("services/rest.md", "200 OK"),
+    "poll": find_block("services/rest.md", "304 Not Modified"),
+    "wait": find_block("services/rest.md", "wait=50"),
+}
+EXAMPLES = {
+    "teams": find_block("administer/configuration.md", "teams:"),
+    "house rules": find_block("administer/house-rules.md"),
+    "machine account": find_block("administer/tokens.md"),
+    "approval rules": find_block("review/who-signs.md"),
+    "policy": find_block("design/import-an-api.md"),
+    "authentication": find_block("reference/import.md"),
+    "file in Git": find_block("design/git.md", "justifications:"),
+    "document": find_block("design/import-a-document.md"),
+    "landscape": find_block("design/import-a-landscape.md"),
+    "envelope": find_block("dead-letters/envelopes.md"),
+    "error in the body": find_block("dead-letters/header-mapping.md"),
+    "personal field": find_block("dead-letters/masking.md"),
+    "webhook": find_block("monitor/webhooks.md"),
+    "three lines": find_block("README.md", "import Registry"),
+    "first call": find_block("services/connect.md", "import Registry"),
+}
+RECORD_PARTS = [block for block in BLOCKS if block.page == "design/record.md"]

@@ -1,0 +1,11 @@
+"""Parses the project's modules."""
+
+import ast
+
+from server.places import PROJECT
+
+
+def iter_modules(*folders):
+    for folder in folders:
+        for path in sorted((PROJECT / folder).rglob("*.py")):
+            yield path.relative_to(PROJECT).as_posix(), ast.parse(path.read_text())
