@@ -72,7 +72,9 @@ def main() -> None:
         playwright = stack.enter_context(sync_playwright())
         browser = playwright.chromium.launch(executable_path=command.browser(), args=["--no-sandbox"])
         take_first_steps(browser)
-        pages = {username: sign_in(browser, url, username) for username in {picture.username for picture in PICTURES}}
+        pages = {
+            username: open_demo_as(browser, url, username) for username in {picture.username for picture in PICTURES}
+        }
         pages["ops"].goto(f"{PAYMENTS}/live/")
         expect(pages["ops"].locator("#board")).to_contain_text("2 up to date", timeout=90_000)
         wait_for_observations(pages["ann"])
@@ -146,7 +148,7 @@ def wait_for_observations(page: Page) -> None:
     raise SystemExit("The demo observes nothing. Its page Problems says why.")
 
 
-def sign_in(browser: Browser, url: str, username: str) -> Page:
+def open_demo_as(browser: Browser, url: str, username: str) -> Page:
     page = browser.new_page(base_url=url, color_scheme="light", reduced_motion="reduce")
     page.goto("/sign-in/")
     page.get_by_label("Username").fill(username)

@@ -14,7 +14,7 @@ from registry.services.accounts import tokens
 from server.access import PERSONAL_ROUTES
 from tests import landscape
 from tests.access import company
-from tests.console.browsing import list_buttons
+from tests.console.browsing import list_buttons, sign_in
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 HEAD, *ROWS = (line.split() for line in Path(__file__).with_name("matrix.txt").read_text().splitlines())
@@ -41,12 +41,6 @@ QUERIES = (
     "/integrations/orders-to-loyalty/design/people/?q=p",
     "/integrations/orders-to-loyalty/design/?edit=topics",
 )
-
-
-def sign_in(person):
-    client = Client()
-    client.force_login(person)
-    return client
 
 
 def read_text(response):

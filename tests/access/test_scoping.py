@@ -14,7 +14,7 @@ from registry.models import Integration, Membership, Notice, Person, Revision
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock, PlainForm
 
 
@@ -153,7 +153,7 @@ def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, 
 
 
 def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreign):
-    client, url = browse(erik), "/integrations/payroll/design/"
+    client, url = sign_in(erik), "/integrations/payroll/design/"
     for action in ("open", "comment", "names", "history"):
         assert client.get(f"{url}{action}/", headers=SCRIPT).status_code == 404
     for action in ("save", "add", "keep", "insert", "repair", "take", "undo", "redo", "edits", "restore"):
@@ -161,6 +161,6 @@ def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreig
 
 
 def test_an_external_architect_cannot_copy_a_foreign_record(erik, foreign):
-    client, copy = browse(erik), {"name": "Copy", "start": "copy"}
+    client, copy = sign_in(erik), {"name": "Copy", "start": "copy"}
     assert client.post("/integrations/new/", copy | {"copy": "payroll"}).status_code != 302
     assert client.post("/integrations/new/", copy | {"copy": "orders-to-payments"}).status_code == 302

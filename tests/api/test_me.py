@@ -3,7 +3,7 @@
 import pytest
 
 from tests.api.conftest import submit_copy
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
 
 pytestmark = pytest.mark.slow
@@ -27,7 +27,7 @@ def test_a_review_waits_for_each_signer_until_they_sign(review, sign, client_for
 
 
 def test_the_author_sees_whose_lead_has_not_signed(review, ann):
-    me = browse(ann).get(ME).json()
+    me = sign_in(ann).get(ME).json()
     assert me["token"] is None
     assert {"role": "provider_lead", "count": 1, "teams": ["payments"]} in me["submitted"][0]["missing_roles"]
 

@@ -17,7 +17,7 @@ from registry.support import released_api
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from server.places import PROJECT
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 JSON = "application/json"
 INTEGRATION = "/api/v1/integrations/vendor"
@@ -161,7 +161,7 @@ def test_what_is_signed_or_exported_is_never_cut(approved, ann, issue_service_to
 
 def test_a_program_learns_the_release_and_its_pin(pinned, ann, issue_service_token):
     assert pinned.get("/api/v1/about").json() == {"release": RUNNING, "pinned_release": "0.5.0"}
-    for client in (browse(ann), make_token_client(issue_service_token("order-service", "production")[1])):
+    for client in (sign_in(ann), make_token_client(issue_service_token("order-service", "production")[1])):
         assert client.get("/api/v1/about").json() == {"release": RUNNING, "pinned_release": None}
 
 
@@ -173,7 +173,7 @@ def test_rotation_keeps_the_pin(own_token, ann, ada, issue_service_token):
 
 
 def test_the_account_page_shows_sets_and_lifts_the_pin(own_token, ann):
-    client, url = browse(ann), reverse("token-pin", args=[own_token.pk])
+    client, url = sign_in(ann), reverse("token-pin", args=[own_token.pk])
     assert "(pinned to 0.5.0)" in text(client.post(url, {"release": "0.5.0"}, follow=True))
     assert "(pinned to" not in text(client.post(url, {"release": ""}, follow=True))
     changes = Event.objects.filter(kind="token.changed").order_by("sequence")
@@ -181,7 +181,7 @@ def test_the_account_page_shows_sets_and_lifts_the_pin(own_token, ann):
 
 
 def test_only_the_owner_pins_a_personal_token(own_token, mallory):
-    assert browse(mallory).post(reverse("token-pin", args=[own_token.pk]), {"release": "0.5.0"}).status_code == 404
+    assert sign_in(mallory).post(reverse("token-pin", args=[own_token.pk]), {"release": "0.5.0"}).status_code == 404
     with pytest.raises(NotAllowed):
         tokens.pin(own_token, "0.5.0", by=mallory)
 
@@ -189,7 +189,7 @@ def test_only_the_owner_pins_a_personal_token(own_token, mallory):
 def test_a_release_without_a_description_is_refused(own_token, ann):
     with pytest.raises(Invalid, match="is not a release"):
         tokens.pin(own_token, "0.4.0", by=ann)
-    assert browse(ann).post(reverse("token-pin", args=[own_token.pk]), {"release": "../0.5.0"}).status_code == 400
+    assert sign_in(ann).post(reverse("token-pin", args=[own_token.pk]), {"release": "../0.5.0"}).status_code == 400
 
 
 def test_a_revoked_token_is_not_pinned(own_token, ann):

@@ -12,7 +12,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.change_sets import runs, starting
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import browse, form, markup
+from tests.console.browsing import form, markup, sign_in
 
 URL = "contracts[*].base_urls[production].url"
 NEW_URL = "https://pay.example.org/v1"
@@ -46,7 +46,7 @@ def start(by, **source):
 
 
 def open_page(person, suffix: str = ""):
-    return browse(person).get(f"/change-sets/{ChangeSet.objects.latest('pk').pk}/{suffix}")
+    return sign_in(person).get(f"/change-sets/{ChangeSet.objects.latest('pk').pk}/{suffix}")
 
 
 def list_boxes(page, *, only_ticked: bool = True):
@@ -56,7 +56,7 @@ def list_boxes(page, *, only_ticked: bool = True):
 
 def post(person, action: str, fields):
     url = f"/change-sets/{ChangeSet.objects.latest('pk').pk}/{action}"
-    return browse(person).post(url, {"password": person.username} | fields, follow=True)
+    return sign_in(person).post(url, {"password": person.username} | fields, follow=True)
 
 
 def send_preview(person, action: str = "submit/", **typed):

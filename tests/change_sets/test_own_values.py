@@ -13,7 +13,7 @@ from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
 from tests.change_sets.sample_changes import get_contract, reword
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview, start
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]
 SOURCE = "orders-to-payments"
@@ -43,7 +43,7 @@ def load_policy(slug):
 
 def test_only_a_page_suggests_a_title_with_the_name_of_the_field(ann):
     steps.edit(SOURCE, set_read(1_500), ann)
-    browse(ann).post("/change-sets/new/", {"draft": SOURCE})
+    sign_in(ann).post("/change-sets/new/", {"draft": SOURCE})
     assert ChangeSet.objects.get().title == "Change “Read timeout”"
     assert starting.start_from(starting.Source(draft=SOURCE), by=ann).title == "Change Timeouts, Read"
 
@@ -53,7 +53,7 @@ def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):
     change_set = copy(set_read(1_500), ann)
     page = send_preview(ann, "check/")
     assert len(list_boxes(page)) == 2 and "It has its own value: payments-api › Read timeout." in text(page)
-    records = browse(ann).get(f"/api/v1/change-sets/{change_set.pk}").json()["records"]
+    records = sign_in(ann).get(f"/api/v1/change-sets/{change_set.pk}").json()["records"]
     assert [(row["integration"], row["state"]) for row in records if row["has_own_value"]] == [("refunds", "pending")]
     cells = list_cells(ann)
     assert set(cells.values()) == {"1.5 s"}
@@ -89,7 +89,7 @@ def test_signers_read_who_keeps_a_value_and_sign_only_what_they_saw(ann, zoe, ap
     for owner in ("environment production", "operation create-payment"):
         sentence = f"The {owner} keeps its own value (read timeout): 1.9 s."
         assert f"refunds: {sentence}" in page
-        assert sentence in text(browse(zoe).get("/integrations/refunds/review/"))
+        assert sentence in text(sign_in(zoe).get("/integrations/refunds/review/"))
     steps.sign_all(zoe)
     signature = SignOff.objects.filter(person=zoe).latest("pk")
     shown = [finding["key"] for finding in signature.review.findings if finding["message"] in page]
@@ -207,7 +207,7 @@ def test_the_next_set_keeps_typed_values_and_offers_own_drafts(ann):
     assert "It comes with its draft" in text(page) and len(list_boxes(page)) == 1
     send_preview(ann, ticks_all="1")
     assert [load_policy(slug).timeouts.read_ms for slug in ("refunds", "vouchers")] == [1_200, 900]
-    page = text(browse(ann).get(f"/change-sets/{first.pk}/"))
+    page = text(sign_in(ann).get(f"/change-sets/{first.pk}/"))
     assert page.count("Continued in a later set") == 2 and "New set for" not in page
 
 

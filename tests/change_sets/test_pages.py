@@ -25,7 +25,7 @@ from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
 from tests.change_sets.sample_changes import FEW_RETRIES, move_url, reword
 from tests.change_sets.steps import NEW_URL, list_boxes, open_page, post, send_preview, start
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]
@@ -39,11 +39,11 @@ def test_each_signer_gets_one_task_and_one_mail(ann, cora, paul, ivy, zoe):
     assert sorted(mail.to[0] for mail in mails) == sorted(person.email for person in (cora, paul, ivy, zoe))
     assert {mail.subject for mail in mails} == {"To sign: Payments moves"}
     assert f"https://payments.example.com/v1 → {NEW_URL} (3 records)" in mails[0].body
-    assert [(task.title, task.detail[:9]) for task in browse(zoe).get("/").context["tasks"]] == [
+    assert [(task.title, task.detail[:9]) for task in sign_in(zoe).get("/").context["tasks"]] == [
         ("Payments moves", "3 records")
     ]
     page = open_page(zoe)
-    assert "part of a change set" in text(browse(zoe).get("/integrations/refunds/review/"))
+    assert "part of a change set" in text(sign_in(zoe).get("/integrations/refunds/review/"))
     assert "The same change in 3 records" in text(page)
     refused = post(zoe, "sign/", {"chosen": list_boxes(page)[:2], "password": "wrong"})
     assert (refused.status_code, len(list_boxes(refused))) == (403, 2)
@@ -96,7 +96,7 @@ def test_the_work_of_colleagues_is_never_submitted(ann, approved):
     assert "It has a draft by Bob Baker" in page and "Its draft was edited after" in page
     assert Review.objects.open().get().integration.slug == "vouchers"
     assert "Bob Baker has edited this draft too" in text(
-        browse(ann).post("/change-sets/new/", {"draft": approved.slug})
+        sign_in(ann).post("/change-sets/new/", {"draft": approved.slug})
     )
 
 
@@ -107,7 +107,7 @@ def test_an_external_signer_learns_only_of_their_own_record(ann, ada, sign):
     change_set = start(ann)
     send_preview(ann, "check/", column=f"https://hidden.example.org\n{NEW_URL}\nhttps://hidden.example.org")
     send_preview(ann)
-    client = browse(erik)
+    client = sign_in(erik)
     path = f"/change-sets/{change_set.pk}"
     texts = [
         client.get(url).content.decode()
@@ -125,17 +125,17 @@ def test_an_external_signer_learns_only_of_their_own_record(ann, ada, sign):
 
 def test_a_new_environment_takes_one_url_for_each_api(ann, ada):
     entries.save_environment(slug="asia", name="Asia", position=9, by=ada)
-    browse(ann).post("/change-sets/new/", {"environment": "asia"})
+    sign_in(ann).post("/change-sets/new/", {"environment": "asia"})
     send_preview(ann, "check/", **{min(list_cells(ann)): "https://{provider}.asia.example.com"})
     assert list(list_cells(ann).values()) == ["https://payment-service.asia.example.com"] * 3
     assert "has 2 lines, but the table has 3" in text(send_preview(ann, "check/", column="a\nb"))
     assert text(send_preview(ann, "check/", column="payment-service\tno URL")).count("is not a URL") == 3
-    assert "No record needs" in text(browse(ann).post("/change-sets/new/", {"environment": "staging"}))
+    assert "No record needs" in text(sign_in(ann).post("/change-sets/new/", {"environment": "staging"}))
 
 
 def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
-    browse(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
+    sign_in(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
     send_preview(ann, "check/", **{name: NEW_URL for name, value in list_cells(ann).items() if not value})
     send_preview(ann)
     contract = Review.objects.open().get().record.contracts[0]
@@ -145,7 +145,7 @@ def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
 def test_author_and_signers_learn_that_a_replaced_systems_url_stays(ann, ada, zoe, catalog):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
     old_url = landscape.build_document()["contracts"][0]["base_urls"][0]["url"]
-    browse(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
+    sign_in(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
     cells = [name for name, value in list_cells(ann).items() if not value]
     assert "still go to" not in text(send_preview(ann, "check/", **dict.fromkeys(cells, NEW_URL)))
     warning = f"calls still go to the URL of payment-service: {old_url}"
@@ -168,7 +168,7 @@ def test_equal_warnings_take_one_justification_and_violators_one_value(ann, cora
 def test_a_withdrawn_set_can_be_made_again(ann, zoe):
     start(ann)
     send_preview(ann, chosen=list_boxes(open_page(ann))[:1])
-    client, limit = browse(zoe), QueryLimit(25)
+    client, limit = sign_in(zoe), QueryLimit(25)
     with limit:
         client.get(f"/change-sets/{ChangeSet.objects.get().pk}/")
     fields = {"chosen": list_boxes(open_page(ann, "withdraw/")), "reason": "Later", "discards": "on"}
@@ -183,7 +183,7 @@ def test_a_withdrawn_set_can_be_made_again(ann, zoe):
 def test_too_many_records_are_refused_at_once(ann):
     landscape.create_integrations(starting.MAX_RECORDS, by=ann, slug=seq("r"))
     steps.edit("refunds", move_url, ann)
-    assert "more than 1,000" in text(browse(ann).post("/change-sets/new/", {"draft": "refunds", "all": ""}))
+    assert "more than 1,000" in text(sign_in(ann).post("/change-sets/new/", {"draft": "refunds", "all": ""}))
     assert not ChangeSet.objects.exists()
 
 
@@ -193,8 +193,8 @@ def test_an_approved_set_is_one_task_to_promote(catalog, ann, cora, paul, ivy, z
     start(ann)
     send_preview(ann)
     steps.sign_all(cora, paul, ivy, zoe)
-    [task] = browse(zoe).get("/").context["tasks"]
-    assert len(list_boxes(browse(zoe).get(task.url))) == 3
+    [task] = sign_in(zoe).get("/").context["tasks"]
+    assert len(list_boxes(sign_in(zoe).get(task.url))) == 3
 
 
 def test_a_set_follows_a_new_round_only_with_the_same_content(ada, ann, cora, paul, ivy, zoe, sign):
@@ -212,7 +212,7 @@ def test_a_set_follows_a_new_round_only_with_the_same_content(ada, ann, cora, pa
     assert list(Review.objects.open()) == [separate]
     sign(separate)
     assert "Approved outside this set" in text(open_page(ann))
-    assert browse(ann).get(f"/integrations/{draft.integration.slug}/review/?version=1.1").status_code == 200
+    assert sign_in(ann).get(f"/integrations/{draft.integration.slug}/review/?version=1.1").status_code == 200
 
 
 def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
@@ -220,8 +220,8 @@ def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
         entries.save_system(slug=slug, name=name, team=catalog.teams["platform"], contact="bank@example.com", by=ada)
     landscape.create_person("bob", "Bob Baker", group="lead-architects")
     fields = {"system": "payment-service", "chosen": ["refunds"]}
-    assert "several systems" in text(browse(ann).post("/change-sets/new/", fields | {"successor": "Twin"}))
-    browse(ann).post("/change-sets/new/", fields | {"successor": "the bank"})
+    assert "several systems" in text(sign_in(ann).post("/change-sets/new/", fields | {"successor": "Twin"}))
+    sign_in(ann).post("/change-sets/new/", fields | {"successor": "the bank"})
     preview = text(
         send_preview(ann, "check/", **{name: NEW_URL for name, value in list_cells(ann).items() if not value})
     )

@@ -10,7 +10,7 @@ from registry.services.catalog import entries
 from tests import landscape, states
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import get_contract, move_url
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow
 PAGE = "/systems/payment-service/"
@@ -53,13 +53,13 @@ def shop(approved, ann, ada, cora, sign):
 
 def create(person, **typed):
     fields = {"consumer": "order-service", "provider": "payment-service", "slug": "next", "start": "rest"}
-    return browse(person).post(
+    return sign_in(person).post(
         "/integrations/new/", fields | {"criticality": "low", "purpose": "Pay."} | typed, follow=True
     )
 
 
 def test_the_team_sees_a_disagreement_and_proposes_a_set(shop, ann, cora, paul, ivy, zoe, mallory):
-    page = text(browse(paul).get(PAGE))
+    page = text(sign_in(paul).get(PAGE))
     assert "in 2 live records" in page and "Production URL The records disagree" in page
     assert "240 requests a minute are expected. The limit is 5,000 for all together." in page
     assert "GET /cards/{name} 1 record shop" in page
@@ -68,40 +68,40 @@ def test_the_team_sees_a_disagreement_and_proposes_a_set(shop, ann, cora, paul, 
     assert ", ".join(api.all_names) in page
     [fact] = [fact for fact in api.facts if fact.is_disputed]
     fields = {"api": API, "path": URL, "variant": fact.variants[1].key}
-    assert browse(cora).post(f"{PAGE}apis/change/", fields).status_code == 403
-    browse(paul).post(f"{PAGE}apis/change/", fields)
+    assert sign_in(cora).post(f"{PAGE}apis/change/", fields).status_code == 403
+    sign_in(paul).post(f"{PAGE}apis/change/", fields)
     assert steps.send_preview(paul).status_code == 403
     steps.send_preview(paul, "hand-over/", architect="ann")
-    assert "asks you to submit this change set" in text(browse(ann).get("/"))
+    assert "asks you to submit this change set" in text(sign_in(ann).get("/"))
     steps.send_preview(ann)
     assert f"Proposed by {paul.name}" in Review.objects.open().get().change_note
-    assert "disagree" in text(browse(paul).get(PAGE))
+    assert "disagree" in text(sign_in(paul).get(PAGE))
     steps.sign_all(cora, paul, ivy, zoe)
-    assert "disagree" not in text(browse(paul).get(PAGE))
+    assert "disagree" not in text(sign_in(paul).get(PAGE))
 
 
 def test_a_url_counts_only_where_it_is_served(approved, ann, sign, catalog):
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
     sign(steps.submit_alone(steps.edit(approved.slug, move_url, ann), ann))
-    page = text(browse(ann).get(PAGE))
+    page = text(sign_in(ann).get(PAGE))
     assert steps.NEW_URL not in page and "120 requests a minute" in page and "in 1 live record " in page
 
 
 def test_each_team_is_told_of_a_deprecation_once(three_records, shop, mia, ann, cora, paul, ivy, zoe, sign):
     draft = steps.edit("shop", lambda document: get_contract(document)["operations"].pop(0), ann)
     fields = {"api": API, "route": "POST /payments", "sunset": "2031-03-31", "successor": "POST /v2/payments"}
-    browse(ann).post(f"{PAGE}apis/deprecate/", fields)
+    sign_in(ann).post(f"{PAGE}apis/deprecate/", fields)
     steps.send_preview(ann)
     notices = Notice.objects.filter(kind="operation.deprecated")
     assert not notices.exists()
     steps.sign_all(cora, paul, ivy, zoe)
     assert "Orders to payments, refunds and vouchers" in notices.get(person=mia).text
     assert "refunds" not in notices.get(person__username="wes").text
-    assert "POST /v2/payments" in text(browse(mia).get(notices.get(person=mia).url))
-    assert "4 records left Orders to payments refunds vouchers shop not marked yet" in text(browse(paul).get(PAGE))
+    assert "POST /v2/payments" in text(sign_in(mia).get(notices.get(person=mia).url))
+    assert "4 records left Orders to payments refunds vouchers shop not marked yet" in text(sign_in(paul).get(PAGE))
     sign(steps.submit_alone(draft, ann))
-    assert "3 records left" in text(browse(paul).get(PAGE))
+    assert "3 records left" in text(sign_in(paul).get(PAGE))
 
 
 def test_the_next_consumer_gets_only_what_is_the_providers(shop, ann):
@@ -122,7 +122,7 @@ def test_an_external_person_is_offered_only_what_they_see(shop, catalog):
     Person.objects.filter(pk=erik.pk).update(is_external=True)
     Membership.objects.create(person=erik, team=catalog.teams["checkout"])
     for url in (PAGE, "/integrations/new/?provider=payment-service"):
-        page = text(browse(erik).get(url))
+        page = text(sign_in(erik).get(url))
         assert "POST /payments" in page and "/cards" not in page and steps.NEW_URL not in page
     assert create(erik, operations=[f"{API} GET /cards/{{}}"]).status_code == 400
 

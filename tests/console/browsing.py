@@ -11,7 +11,7 @@ from console import buttons
 from registry.models import Person
 
 
-def browse(person: Person) -> Client:
+def sign_in(person: Person) -> Client:
     """Return a client in which this user is signed in."""
     client = Client()
     client.force_login(person)

@@ -2,14 +2,14 @@
 
 import pytest
 
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 
 
 @pytest.mark.parametrize(
     ("address", "target"), [("/integrations/", "found"), ("/systems/", "found"), ("/problems/", "board")]
 )
 def test_a_fragment_is_never_stored_as_its_page(approved, ann, address, target):
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.get(address)
     fragment = browser.get(address, headers={"HX-Request": "true", "HX-Target": target})
     assert (b"<html" in page.content, b"<html" in fragment.content) == (True, False)

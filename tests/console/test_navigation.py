@@ -10,15 +10,9 @@ from django.urls import reverse
 from console import navigation
 from registry.models import Integration, Person
 from tests.access import company
-from tests.console.browsing import markup
+from tests.console.browsing import markup, sign_in
 
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
-
-
-def sign_in(person: Person) -> Client:
-    client = Client()
-    client.force_login(person)
-    return client
 
 
 def search_pages(client: Client, query: str) -> list[str]:

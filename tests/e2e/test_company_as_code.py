@@ -31,7 +31,7 @@ def authenticate(page: Page, username: str) -> None:
     page.keyboard.press("Enter")
 
 
-def sign_in(page: Page, username: str, path: str) -> None:
+def sign_in_at_acme(page: Page, username: str, path: str) -> None:
     page.goto(path)
     page.get_by_role("link", name="Continue with Acme ID").click()
     authenticate(page, username)
@@ -62,7 +62,7 @@ def test_a_company_reaches_its_settings_from_a_folder_and_single_sign_on(
             provider.knows(username, preferred_username=username, name=username.title(), groups=[group])
             pages[username] = windows.enter_context(WatchedContext(browser, base_url=live_server.url)).new_page()
 
-        sign_in(pages["ada"], "ada", "/account/")
+        sign_in_at_acme(pages["ada"], "ada", "/account/")
         expect(pages["ada"].get_by_role("heading", name=re.compile("^Tokens"))).to_be_visible()
         monkeypatch.setenv("REGISTRY_TOKEN", issue_personal_token(pages["ada"]))
         monkeypatch.setenv("REGISTRY_URL", live_server.url)
@@ -72,7 +72,7 @@ def test_a_company_reaches_its_settings_from_a_folder_and_single_sign_on(
         pages["ada"].goto(REVIEW)
         sign(pages["ada"], "ada", "author")
         for username, role in (("paul", "provider team lead"), ("zoe", "approver")):
-            sign_in(pages[username], username, REVIEW)
+            sign_in_at_acme(pages[username], username, REVIEW)
             sign(pages[username], username, role)
         assert list_layout_problems(pages["ada"], "/rules/house/few-retries/", "house-rule") == {}
 

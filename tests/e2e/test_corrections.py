@@ -4,14 +4,14 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Thread
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
 
 def test_a_reviewer_comments_signs_and_withdraws(live_server, context, review, cora, violations):
     page = context.new_page()
-    sign_in(page, live_server.url, cora)
+    open_as(page, live_server.url, cora)
     page.get_by_role("region", name="Waiting for you").get_by_role("link", name="Orders to payments").click()
     page.wait_for_load_state()
     page.locator(".review-bar").get_by_role("link", name="Comment").click()

@@ -15,7 +15,7 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import landscape, letters
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 from tests.e2e.streams import design_document as design_document
 from tests.e2e.streams import stream as stream
 from tests.registry.dead_letters.failure_headers import samples
@@ -39,7 +39,7 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     stream.client.xadd(source.place, {"body": '{"order": 7}', "message-id": "evt-7"})
     assert collecting.collect(source.pk) == 1
     page = context.new_page()
-    sign_in(page, live_server.url, ops)
+    open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive-new", args=[source.pk]))
     page.get_by_label(f"Send to {stream.name}").check()
     expect(page.get_by_role("heading", level=1)).to_have_text("Redrive 1 message")
@@ -61,7 +61,7 @@ def test_the_plan_follows_the_typed_limit(
     for _ in range(3):
         letters.create_letter(source)
     page = context.new_page()
-    sign_in(page, live_server.url, ops)
+    open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive-new", args=[source.pk], query={"to:none": stream.name}))
     for limit, count in (("2", 2), ("", 3), ("2", 2)):
         page.get_by_label("Only the oldest").fill(limit)
@@ -77,7 +77,7 @@ def test_error_message_survives_auto_refresh(
     ops.groups.add(landscape.get_group("on-call"))
     job = redriving.start_redrive(source, letters.create_letter(source), by=ops)
     page = context.new_page()
-    sign_in(page, live_server.url, ops)
+    open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive", args=[job.pk]))
     panel = page.locator("#redrive")
     expect(panel).to_have_attribute("data-refreshes", "")
@@ -172,7 +172,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "source-settings": reverse("source-settings", args=[source.pk]),
     }
     page = context.new_page()
-    sign_in(page, live_server.url, ada)
+    open_as(page, live_server.url, ada)
     page.goto(live_server.url)
     expect(page.get_by_role("region", name="Waiting for you")).to_contain_text("oldest")
     problems: dict[str, list[str]] = {}
@@ -189,7 +189,7 @@ def test_the_preview_of_conventions_follows_typing(
     ada.groups.add(landscape.get_group("on-call"))
     letters.create_letter(source, body=b'{"failure": {"text": "No stock"}}', headers=[("x-tries", "3")])
     page = context.new_page()
-    sign_in(page, live_server.url, ada)
+    open_as(page, live_server.url, ada)
     page.goto(live_server.url + reverse("source-conventions", args=[source.pk]))
     preview, field = page.get_by_role("region", name="Preview"), page.locator("[name=error_message_header]")
     field.fill("failure.txt")
@@ -206,7 +206,7 @@ def test_untouched_edit_form_round_trips_byte_for_byte(
     ada.groups.add(landscape.get_group("on-call"))
     headers = [("lines", " a\nb\r\rc "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
     page = context.new_page()
-    sign_in(page, live_server.url, ada)
+    open_as(page, live_server.url, ada)
     for body in ("\n\none\rtwo\r\n\x0c\x1b \u202e\u2028\x85\ufeff", '{"a":1.10,\r\n"\u202e":"\\u0007"}', "\x00", "\r"):
         letter = letters.create_letter(source, body=body.encode(), headers=headers)
         page.goto(live_server.url + reverse("letter-edit", args=[letter.pk]))
@@ -222,7 +222,7 @@ def test_letters_are_selected_by_checkbox_and_keyboard(
     for _ in range(3):
         letters.create_letter(source)
     page = context.new_page()
-    sign_in(page, live_server.url, ops)
+    open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("source", args=[source.pk]))
     counter, select_all = page.locator("[data-count]"), page.get_by_label("Select all on this page")
     select_all.check()

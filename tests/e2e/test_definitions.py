@@ -12,7 +12,7 @@ from registry.services.authoring import revisions
 from tests.console.authoring.samples import PROTO, SCHEMA
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import NARROW
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
@@ -42,7 +42,7 @@ def test_syntax_problem_appears_while_typing_and_link_selects_its_text(
 ) -> None:
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=contracts[api].definition")
     source = page.locator("[name='contracts.0.definition.proto']")
     set_code(source, PROTO.replace("uint32 count", "Uint count"))
@@ -62,7 +62,7 @@ def test_only_fields_of_the_selected_protocol_are_shown(
 ) -> None:
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=contracts[api].definition")
     key, pattern = (page.locator(f"[name='contracts.0.definition.{name}']") for name in ("routing_key", "file_pattern"))
     expect(key).to_have_count(0)
@@ -88,7 +88,7 @@ def test_example_is_generated_and_validated_against_its_schema(
 ) -> None:
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=events[order.PLACED]")
     page.get_by_role("button", name="Derive an example").click()
     example, notes = page.locator("[name='events.0.example']"), page.locator(".is-open")
@@ -110,7 +110,7 @@ def test_definition_tables_are_accessible(
     violations: Callable[[Page], list[str]], picture: Callable[[Page, str], None],
 ) -> None:  # fmt: skip
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.emulate_media(color_scheme=scheme)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
     page.get_by_role("link", name="ReserveRequest").first.click()

@@ -8,7 +8,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from registry.models import Integration, Person
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = pytest.mark.browser
 
@@ -29,7 +29,7 @@ def test_user_finds_a_library_and_downloads_its_file(
     with WatchedContext(browser, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": width, "height": 900})
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}/integrations/orders-to-payments/live/")
         page.get_by_role("link", name="Settings for your library").click()
         assert violations(page) == []
@@ -51,7 +51,7 @@ def test_without_scripts_another_environment_is_shown_by_its_button(
 ) -> None:
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}{PAGE}envoy/")
         page.get_by_label("Environment").select_option("staging")
         page.get_by_role("button", name="Show").click()

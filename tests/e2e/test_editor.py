@@ -11,7 +11,7 @@ from django.core.management import call_command
 from playwright.sync_api import Locator, Page, Route, expect
 
 from registry.models import Event, Person
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.editor_page import DESIGN, SAVED, YAML, find_status, load_document
@@ -427,7 +427,7 @@ def leave_unsent_yaml(visit, their_field):
     page.get_by_role("link", name="Document", exact=True).click()
     page.wait_for_url(f"**{DESIGN}")
     assert questions == ["beforeunload"]
-    Window(browse(Person.objects.get(username="ben"))).type(their_field, "Theirs")
+    Window(sign_in(Person.objects.get(username="ben"))).type(their_field, "Theirs")
     page.goto(YAML)
     expect(text).to_have_value(re.compile("purpose: Mine"))
     expect(find_status(page)).to_have_text("Unsaved changes", use_inner_text=True)

@@ -7,7 +7,7 @@ from playwright.sync_api import Route, expect
 
 from registry.models import Comment, Person
 from registry.services.review import submitting
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision
 from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, SAVED, find_status, load_document
@@ -23,7 +23,7 @@ def click(page, address):
 
 
 def open_bens_window():
-    return Window(browse(Person.objects.get(username="ben")))
+    return Window(sign_in(Person.objects.get(username="ben")))
 
 
 def load_codes():
@@ -161,7 +161,7 @@ def test_typing_after_a_new_note_continues_its_text(visit):
 def test_the_history_is_accessible_and_fits(visit, list_layout_problems):
     page, ben = visit("ann", ""), open_bens_window()
     problems = list_layout_problems(page, f"{DESIGN}history/", "draft-history-empty")
-    Window(browse(Person.objects.get(username="ann"))).type("sla.rto", "1 hour")
+    Window(sign_in(Person.objects.get(username="ann"))).type("sla.rto", "1 hour")
     ben.type("contracts.0.policy.retry.max_retries", "1")
     ben.press("delete", f"{ERRORS}.0")
     assert problems | list_layout_problems(page, f"{DESIGN}history/", "draft-history") == {}

@@ -11,7 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 BASE = "/integrations/orders-to-payments"
@@ -48,7 +48,7 @@ def test_keyboard_moves_between_changes(
     live_server: Any, context: BrowserContext, with_history: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}{BASE}/diff/")
     current_change = page.locator(".doc-block.is-at")
     for name in ("twice", "payments-api", "Stop calling", "integer"):
@@ -67,7 +67,7 @@ def test_versions_are_compared_and_restored_without_javascript(
 ) -> None:
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}{BASE}/changes/")
         page.get_by_label("From", exact=True).select_option("1.1")
         page.get_by_label("to", exact=True).select_option("1.2")
@@ -93,7 +93,7 @@ def test_every_page_is_accessible_and_fits(
 ) -> None:
     page = context.new_page()
     problems: dict[str, list[str]] = {}
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     for name, path in PAGES.items():
         problems |= list_layout_problems(page, live_server.url + path, f"history-{name.replace(' ', '-')}")
     assert problems == {}

@@ -10,7 +10,7 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, surveys
 from tests.console.catalog.sample_records import EVENTS, create_call
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 from tests.reporting import report_minutes
 
 pytestmark = pytest.mark.browser
@@ -32,7 +32,7 @@ def test_user_finds_the_dependents_of_a_system(
     violations: Callable[[Page], list[str]],
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.keyboard.press("g")
     page.keyboard.press("m")
     page.wait_for_url("**/landscape/")
@@ -57,7 +57,7 @@ def test_the_map_is_zoomed_and_dragged_and_a_drag_follows_no_link(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.set_viewport_size({"width": 700, "height": 500})
     page.goto(f"{live_server.url}/landscape/")
     frame, svg = page.locator(".map-frame"), page.locator("svg.map").first
@@ -91,7 +91,7 @@ def test_focused_system_highlights_its_lines(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/landscape/")
     page.locator(".map-place[data-place='payment-service'] a").focus()
     expect(page.locator(".map-line.is-lit")).to_have_count(1)
@@ -107,7 +107,7 @@ def test_line_with_several_integrations_opens_their_list(
 ) -> None:
     integrations.create(name="Mails again", slug="mails-again", document=EVENTS, by=ann)
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/landscape/")
     page.locator(".map-line[data-from='order-service'] a[href^='#line']").focus()
     page.keyboard.press("Enter")
@@ -132,7 +132,7 @@ def test_map_works_without_javascript_on_a_narrow_screen(
     with WatchedContext(browser, java_script_enabled=False, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}/landscape/?system=payment-service")
         expect(page.locator("svg.map").first).to_be_visible()
         expect(page.get_by_role("complementary")).to_contain_text("Order Service")
@@ -147,7 +147,7 @@ def test_the_map_opens_legibly_and_names_each_integration_once(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.set_viewport_size({"width": 320, "height": 400})
     page.goto(f"{live_server.url}/landscape/")
     frame = page.locator(".map-frame")
@@ -176,7 +176,7 @@ def test_a_large_company_answers_on_the_first_screen(live_server, context, appro
     report_minutes((200, 100, "closed"))
     page = context.new_page()
     page.emulate_media(color_scheme=scheme)
-    sign_in(page, live_server.url, paul)
+    open_as(page, live_server.url, paul)
     for path in ("/landscape/", "/teams/payments/", "/systems/payment-service/"):
         page.set_viewport_size({"width": 1440, "height": 900})
         page.goto(live_server.url + path)

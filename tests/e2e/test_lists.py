@@ -11,7 +11,7 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations
 from tests.console.catalog.sample_records import PLACED, build_event, build_record, build_topic
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 Violations = Callable[[Page], list[str]]
@@ -27,7 +27,7 @@ def test_rows_are_chosen_by_mouse_and_keyboard_and_tagged_at_once(
     live_server: Any, context: BrowserContext, feeds: list[Integration], ann: Person, violations: Violations
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/")
     bar = page.locator(".choosing")
     height = bar.bounding_box()
@@ -56,7 +56,7 @@ def test_saved_view_can_become_the_default(
     live_server: Any, context: BrowserContext, feeds: list[Integration], ann: Person, violations: Violations
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/")
     page.locator("summary", has_text="Columns").click()
     page.locator("#column-owner").check()
@@ -86,7 +86,7 @@ def test_without_scripts_rows_are_ticked_and_sent(
     with WatchedContext(browser, java_script_enabled=False, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}/integrations/")
         page.get_by_label("Choose Feed 1").check()
         page.get_by_role("button", name="Owner…").click()
@@ -115,7 +115,7 @@ def test_catalogs_are_accessible_and_fit(
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", document=document, by=ann)
     page = context.new_page()
     problems: dict[str, list[str]] = {}
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     for path in CATALOGS:
         problems |= list_layout_problems(page, live_server.url + path, f"catalog-{path.strip('/').replace('/', '-')}")
     assert problems == {}

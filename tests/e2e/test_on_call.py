@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from registry.brokers import BrokerMessage
 from registry.services.live.instances import Counters
 from tests import letters
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 from tests.e2e.streams import design_document as design_document
 from tests.e2e.streams import stream as stream
 from tests.registry.dead_letters.redrives import redriving
@@ -28,7 +28,7 @@ def phone(context):
 
 
 def test_an_outage_and_its_first_action_fit_the_first_screen(live_server, phone, approved, oncall, picture):
-    sign_in(phone, live_server.url, oncall)
+    open_as(phone, live_server.url, oncall)
     for name, failures in (("pod-a", 0), ("pod-b", 40)):
         counters = {"payments-api": Counters(40, failures, timeouts=failures)}
         send_report(name, started_at=timezone.now() - timedelta(seconds=30), counters=counters)
@@ -48,7 +48,7 @@ def test_a_redrive_has_at_most_250_words(live_server, phone, approved, stream, o
     for number in range(60):
         letters.create_letter(source, body=b'{"order": %d}' % number)
     job = run_cycles(redriving.start_redrive(source, by=oncall))
-    sign_in(phone, live_server.url, oncall)
+    open_as(phone, live_server.url, oncall)
 
     def read_page(name):
         phone.goto(live_server.url + reverse("redrive", args=[job.pk]))
@@ -70,7 +70,7 @@ def test_a_redrive_has_at_most_250_words(live_server, phone, approved, stream, o
 
 
 def test_single_events_of_a_webhook_are_folded(live_server, phone, ada, picture):
-    sign_in(phone, live_server.url, ada)
+    open_as(phone, live_server.url, ada)
     phone.goto(live_server.url + reverse("webhook-new"))
     picture(phone, "webhook")
     expect(phone.locator("main").get_by_role("checkbox")).to_have_count(5)

@@ -10,7 +10,7 @@ from registry.models import Integration, Person
 from registry.services.authoring import revisions
 from tests.drafts import save_section
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = pytest.mark.browser
 
@@ -29,7 +29,7 @@ def test_list_supports_live_search_and_keyboard_navigation(
     live_server: Any, context: BrowserContext, drafted: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.keyboard.press("g")
     page.keyboard.press("i")
     page.wait_for_url("**/integrations/")
@@ -61,7 +61,7 @@ def test_without_scripts_the_list_is_searched_by_its_button(
 ) -> None:
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         page.goto(f"{live_server.url}/integrations/")
         page.locator("#q").fill("zebra")
         page.get_by_role("button", name="Search").click()
@@ -74,7 +74,7 @@ def test_chosen_theme_overrides_the_system_theme(
 ) -> None:
     page = context.new_page()
     page.emulate_media(color_scheme="light")
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.locator("summary[aria-label*='menu']").click()
     page.get_by_role("button", name="Dark theme").click()
     expect(page.locator("html")).to_have_attribute("data-theme", "dark")
@@ -88,7 +88,7 @@ def test_open_page_shows_signed_out_once_and_stops_polling(
     live_server: Any, context: BrowserContext, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.clock.install()
     page.reload()
     statuses: list[int] = []

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page
 
 from registry.models import Integration, Person
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 from tests.programs import find_program
 
 pytestmark = pytest.mark.browser
@@ -30,7 +30,7 @@ def test_each_printed_page_shows_name_version_hash_and_page_number(
 ) -> None:
     assert approved.current is not None
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
     first, *others = print_pages(page, size, tmp_path / "record.pdf")
     assert others
@@ -50,7 +50,7 @@ def test_print_layout_is_light_unfolded_and_fits_diagrams(
     live_server: Any, context: BrowserContext, approved: Integration, ann: Person
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
     page.emulate_media(media="print", color_scheme="dark")
     page.set_viewport_size({"width": 680, "height": 900})
@@ -67,7 +67,7 @@ def test_html_export_opens_without_the_registry(
     live_server: Any, context: BrowserContext, approved: Integration, ann: Person, tmp_path: Path
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
     page.locator("summary", has_text="Export").click()
     with page.expect_download() as download:

@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from tests.e2e.conftest import WatchedContext
-from tests.e2e.sessions import sign_in
+from tests.e2e.sessions import open_as
 
 pytestmark = pytest.mark.browser
 
@@ -24,7 +24,7 @@ def test_search_dialog_works_by_keyboard(
     picture: Callable[[Page, str], None],
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.keyboard.press("Control+k")
     dialog = page.get_by_role("dialog", name="Search everything")
     expect(dialog).to_be_visible()
@@ -58,7 +58,7 @@ def test_search_page_updates_while_typing(
     picture: Callable[[Page, str], None],
 ) -> None:
     page = context.new_page()
-    sign_in(page, live_server.url, ann)
+    open_as(page, live_server.url, ann)
     page.keyboard.press("/")
     page.keyboard.type("payment")
     page.keyboard.press("Enter")
@@ -88,7 +88,7 @@ def test_header_search_works_without_javascript(
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
-        sign_in(page, live_server.url, ann)
+        open_as(page, live_server.url, ann)
         box = page.locator(".bar-search input")
         box.fill("RATE_LIMITED")
         box.press("Enter")

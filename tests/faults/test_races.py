@@ -32,7 +32,7 @@ from registry.services.catalog import entries as catalogs
 from registry.services.review import reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.drafts import save_section
 from tests.faults.racing import Action, Race, make_signing, name_outcomes
 from tests.faults.racing import race as race
@@ -395,7 +395,7 @@ def make_proposal_acceptance(client: Client, review: Review, by: Person) -> Acti
 def test_sign_page_shows_changes_after_a_concurrent_edit(
     race: Race, in_review: Review, ann: Person, cora: Person
 ) -> None:
-    writer, signer = browse(ann), browse(cora)
+    writer, signer = sign_in(ann), sign_in(cora)
     rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
         accepted, signed = race(
@@ -421,7 +421,7 @@ def test_slower_signer_of_a_role_sees_the_first_signer(
     race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
-    pages = {person: browse(person) for person in (cora, mallory)}
+    pages = {person: sign_in(person) for person in (cora, mallory)}
     rounds = copy_review(in_review, PAGE_ROUNDS)
     for review in rounds:
         responses = race(*(make_page_signing(page, review, "consumer_lead", by) for by, page in pages.items()))
@@ -437,7 +437,7 @@ def test_signing_three_roles_concurrently_refuses_two_with_a_reason(
 ) -> None:
     for team in catalog.teams.values():
         Membership.objects.create(team=team, person=mallory, is_lead=True)
-    pages = {role: browse(mallory) for role in ("consumer_lead", "provider_lead", "platform")}
+    pages = {role: sign_in(mallory) for role in ("consumer_lead", "provider_lead", "platform")}
     rounds = copy_review(in_review, PAGE_ROUNDS)
     for review in rounds:
         responses = race.run_all(*(make_page_signing(page, review, role, mallory) for role, page in pages.items()))
@@ -450,7 +450,7 @@ def test_signing_three_roles_concurrently_refuses_two_with_a_reason(
 def test_sign_page_explains_a_concurrent_role_removal(
     race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, ada: Person
 ) -> None:
-    team, page = catalog.teams["checkout"], browse(cora)
+    team, page = catalog.teams["checkout"], sign_in(cora)
     rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
         Membership.objects.update_or_create(team=team, person=cora, defaults={"is_lead": True})
@@ -471,7 +471,7 @@ def test_sign_page_explains_refusal_after_a_concurrent_own_edit(
 ) -> None:
     zoe.groups.add(landscape.get_group("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
-    page = browse(zoe)
+    page = sign_in(zoe)
     rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
         wrote, signed = race(

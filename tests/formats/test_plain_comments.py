@@ -6,7 +6,7 @@ from django.utils import timezone
 
 from registry.services.review import pending, threads
 from tests import database
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, parse
 
 FILL = import_module("registry.migrations.0105_plain_comments").FILL
@@ -24,7 +24,7 @@ def test_only_comments_from_after_the_upgrade_are_markdown(draft, cora):
         cursor.execute(FILL)
     pending.send(draft, by=cora)
 
-    page = parse(browse(cora).get(DESIGN).content)
+    page = parse(sign_in(cora).get(DESIGN).content)
 
     assert sorted(comment.text.strip() for comment in page.select(".comment .free-text")) == [TEXT, TEXT, "New"]
     assert "234" not in page.text

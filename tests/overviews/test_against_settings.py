@@ -10,7 +10,7 @@ from registry.models import LivePeriod, PendingPromotion, Rollout
 from registry.services.accounts import tokens
 from tests import database
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.overviews import judge
 from tests.overviews.company import SYSTEMS, Company
 
@@ -45,7 +45,7 @@ def test_overviews_agree_with_the_settings_api(ada, ann, zoe, monkeypatch, seed,
         shift += timedelta(hours=12)
         company.read_served()
         company.take(step, slug)
-        served, browser = company.read_served(), browse(ann)
+        served, browser = company.read_served(), sign_in(ann)
         wrong += list_wrong(judge.compare_company(browser, api, served))
         for system in company.random.sample(SYSTEMS, systems):
             wrong += list_wrong(judge.compare_system(browser, api, served, system))

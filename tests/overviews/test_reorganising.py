@@ -35,7 +35,7 @@ from registry.support.errors import NotAllowed
 from tests import landscape, letters, states
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
 pytestmark = pytest.mark.slow
@@ -54,7 +54,7 @@ def bea(catalog, ada, paul):
 
 
 def reorganise(by, change):
-    browser = browse(by)
+    browser = sign_in(by)
     preview = browser.get("/reorganise/", change).context["preview"]
     assert browser.post("/reorganise/start/", change | {"seen": preview.fingerprint}, follow=True).status_code == 200
     return preview
@@ -75,7 +75,7 @@ def read_rights(integration, source):
 @pytest.mark.parametrize("change", [MOVE, MERGE, LEAVE], ids=lambda change: change["kind"])
 def test_exactly_the_listed_rights_move(approved, catalog, ada, bea, change):
     source = letters.create_source(approved, letters.create_broker(catalog.environments["production"]), by=ada)
-    browser = browse(ada)
+    browser = sign_in(ada)
     before, event_count = read_rights(approved, source), Event.objects.count()
     assert source.place in text(browser.get("/reorganise/", change))
     assert (read_rights(approved, source), Event.objects.count()) == (before, event_count)
@@ -102,7 +102,7 @@ def test_exactly_the_listed_rights_move(approved, catalog, ada, bea, change):
 
 def test_the_catalog_moves_contacts_but_no_rights(approved, ada, bea):
     entries.save_system(slug="payment-service", name="Pay", team=Team.objects.get(slug="billing"), by=ada)
-    browser = browse(ada)
+    browser = sign_in(ada)
     assert not permissions.may_edit(bea, approved)
     assert "billing@example.com The record says: payments payments@example.com" in text(
         browser.get(f"/integrations/{approved.slug}/")
@@ -140,7 +140,7 @@ def test_an_open_review_keeps_its_signers(review, ada, bea, paul, sign):
 
 @pytest.mark.parametrize("change", [MOVE, MERGE, LEAVE], ids=lambda change: change["kind"])
 def test_a_preview_only_reads_and_does_not_grow_with_people(review, catalog, ada, bea, change):
-    browser, limit = browse(ada), QueryLimit(40)
+    browser, limit = sign_in(ada), QueryLimit(40)
     browser.get("/reorganise/")
     for _ in range(2):
         with limit, CaptureQueriesContext(connection) as queries:
@@ -152,8 +152,8 @@ def test_a_preview_only_reads_and_does_not_grow_with_people(review, catalog, ada
 def test_the_merged_teams_lead_finishes_an_open_review(review, ada, bea, zoe, sign):
     sign(review, "author", "consumer_lead", "platform", "approver")
     reorganise(ada, MERGE)
-    assert "can't finish" not in text(browse(ada).get("/"))
-    assert "merged into" in text(browse(ada).get("/teams/payments/"))
+    assert "can't finish" not in text(sign_in(ada).get("/"))
+    assert "merged into" in text(sign_in(ada).get("/teams/payments/"))
     assert list(Review.objects.waiting_for(bea)) == [review]
     reviews.sign(review, role="provider_lead", by=bea, password="bea", seen_hash=review.content_hash)
     assert Review.objects.get().state == "approved"
@@ -182,13 +182,13 @@ def test_a_rollback_to_a_team_without_rights_is_the_owners_task(approved, ada, a
     steps.send_preview(ann)
     steps.sign_all(cora, paul, bea, ivy, zoe)
     task = f"A rollback brought back {System.objects.get(slug='payment-service').name}, whose team has no rights"
-    assert task not in text(browse(ann).get("/"))
+    assert task not in text(sign_in(ann).get("/"))
     first, second = approved.releases.filter(environment__slug="production").order_by("number")
     releases.roll_back(first, by=zoe, reason="The bank is down.")
-    assert task in text(browse(ann).get("/"))
+    assert task in text(sign_in(ann).get("/"))
     assert not permissions.may_edit(paul, approved)
     releases.roll_back(second, by=zoe, reason="It works again.")
-    assert task not in text(browse(ann).get("/"))
+    assert task not in text(sign_in(ann).get("/"))
 
 
 def test_a_deactivated_lead_is_marked_and_reported_once(review, ada, paul, zoe):
@@ -196,8 +196,8 @@ def test_a_deactivated_lead_is_marked_and_reported_once(review, ada, paul, zoe):
     obstacles.check_due()
     obstacles.check(review.pk)
     assert Notice.objects.filter(kind="review.stuck", person=ada).count() == 1
-    assert "Its review can't finish" in text(browse(ada).get("/problems/"))
-    assert "Deactivated" in text(browse(ada).get("/teams/payments/"))
+    assert "Its review can't finish" in text(sign_in(ada).get("/problems/"))
+    assert "Deactivated" in text(sign_in(ada).get("/teams/payments/"))
 
 
 def test_a_leavers_draft_and_machine_go_to_the_successor(draft, ada, ann, bea):
@@ -213,20 +213,20 @@ def test_gaining_the_right_to_read_messages_takes_a_second_person(approved, ada,
     Membership.objects.create(person=ada, team=Team.objects.get(slug="billing"))
     seen = {"seen": reorganise(ada, MOVE).fingerprint}
     url = f"/reorganise/{Reorganisation.objects.get().pk}/"
-    assert [browse(person).post(f"{url}agree/", seen).status_code for person in (ada, bea)] == [403, 403]
-    assert browse(ada).post("/reorganise/start/", MOVE | seen).status_code == 409
-    browse(zoe).post(f"{url}decline/")
-    browse(zoe).post(f"{url}agree/", seen)
+    assert [sign_in(person).post(f"{url}agree/", seen).status_code for person in (ada, bea)] == [403, 403]
+    assert sign_in(ada).post("/reorganise/start/", MOVE | seen).status_code == 409
+    sign_in(zoe).post(f"{url}decline/")
+    sign_in(zoe).post(f"{url}agree/", seen)
     reorganise(ada, MOVE)
     assert not permissions.may_edit(bea, approved)
     url = f"/reorganise/{Reorganisation.objects.latest('pk').pk}/"
-    assert url in browse(zoe).get("/").text
-    browse(zoe).post(f"{url}agree/", seen)
+    assert url in sign_in(zoe).get("/").text
+    sign_in(zoe).post(f"{url}agree/", seen)
     assert permissions.may_edit(bea, approved)
 
 
 def test_bad_or_outdated_input_changes_nothing(approved, ada, bea, cora):
-    browser = browse(ada)
+    browser = sign_in(ada)
     seen = {"seen": browser.get("/reorganise/", MOVE).context["preview"].fingerprint}
     Membership.objects.create(person=cora, team=Team.objects.get(slug="billing"), is_lead=True)
     assert browser.post("/reorganise/start/", MOVE | seen).status_code == 409
@@ -237,22 +237,22 @@ def test_bad_or_outdated_input_changes_nothing(approved, ada, bea, cora):
         LEAVE | {"subject": "ada"},
     ):
         assert browser.post("/reorganise/start/", change | seen).status_code == 400
-    assert browse(bea).post("/reorganise/start/", MOVE | seen).status_code == 403
+    assert sign_in(bea).post("/reorganise/start/", MOVE | seen).status_code == 403
     assert not Reorganisation.objects.exists()
 
 
 def test_an_external_owner_needs_a_confirmation(approved, ann, bea):
     Person.objects.filter(pk=bea.pk).update(is_external=True)
     form = {"act": "owner", "keys": approved.pk, "owner": "bea"}
-    assert "another company" in text(browse(ann).post("/lists/integrations/labels/", form))
+    assert "another company" in text(sign_in(ann).post("/lists/integrations/labels/", form))
     assert Integration.objects.get().owner is None
-    browse(ann).post("/lists/integrations/labels/", form | {"confirmed_external": "bea"})
+    sign_in(ann).post("/lists/integrations/labels/", form | {"confirmed_external": "bea"})
     assert Integration.objects.get().owner == bea
 
 
 def test_the_overviews_diagram_names_todays_team(approved, ada, bea):
     reorganise(ada, MERGE)
-    diagram = browse(ada).get(f"/integrations/{approved.slug}/").context["topology"]
+    diagram = sign_in(ada).get(f"/integrations/{approved.slug}/").context["topology"]
     assert "team Billing" in diagram and "team Payments" not in diagram
 
 
@@ -265,7 +265,7 @@ def test_a_late_handover_says_that_the_successor_cannot_sign(review, ada, bea, p
 
 def test_a_handover_names_only_the_roles_that_the_successor_lacks(ada, bea, paul):
     paul.groups.add(landscape.get_group("approvers"))
-    effects = browse(ada).get("/reorganise/", LEAVE).context["preview"].effects
+    effects = sign_in(ada).get("/reorganise/", LEAVE).context["preview"].effects
     assert effects["Roles that Bea Bell lacks and doesn't get here"] == ["approvers"]
 
 
@@ -274,7 +274,7 @@ def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
     document = landscape.build_document()
     document["overview"]["purpose"] = "Takes the payments of all shops."
     states.submit(revisions.save(draft, document, by=ann, if_match=draft.etag), by=ann)
-    page = text(browse(ann).get("/systems/payment-service/"))
+    page = text(sign_in(ann).get("/systems/payment-service/"))
     assert approved.name in page
     assert "In review" not in page
 
@@ -292,13 +292,13 @@ def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, si
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
     form = {"review": review.pk, "seen": review.content_hash, "password": zoe.username}
-    page = browse(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
+    page = sign_in(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
     assert "It is not yet served in Production." in text(page)
 
 
 def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, bea):
     reorganise(ada, MERGE)
-    browser = browse(ada)
+    browser = sign_in(ada)
     move_back = MOVE | {"target": "payments"}
     assert "(payments)" not in text(browser.get("/reorganise/"))
     assert "Payments" not in text(browser.get(f"/people/{bea.pk}/"))
@@ -313,7 +313,7 @@ def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, 
 
 @pytest.mark.parametrize("cause", ["merger in 0.6.0", "no lead", "one lead for both sides", "signed in the other role"])
 def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, bea, cora, paul, zoe, cause):
-    browser = browse(ada)
+    browser = sign_in(ada)
 
     def is_stuck():
         return "This review can't finish" in text(browser.get(f"/integrations/{review.integration.slug}/review/"))
@@ -341,7 +341,7 @@ def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, be
 
 
 def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_capture_on_commit_callbacks):
-    browser = browse(ada)
+    browser = sign_in(ada)
     assert approved.name not in text(browser.get("/search/?q=team:billing"))
     with django_capture_on_commit_callbacks(execute=True):
         reorganise(ada, MERGE)
@@ -351,7 +351,7 @@ def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_
 def test_a_new_lead_ends_the_task_at_once(review, ada, bea, paul, zoe, django_capture_on_commit_callbacks):
     people.set_active(paul, is_active=False, by=ada)
     obstacles.check_due()
-    assert "Its review can't finish" in text(browse(ada).get("/"))
+    assert "Its review can't finish" in text(sign_in(ada).get("/"))
     with django_capture_on_commit_callbacks(execute=True):
         entries.save_team(slug="payments", name="Payments", leads=[bea], by=ada)
-    assert "Its review can't finish" not in text(browse(ada).get("/"))
+    assert "Its review can't finish" not in text(sign_in(ada).get("/"))

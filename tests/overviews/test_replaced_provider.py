@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.models import paginate
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.overviews import judge
 from tests.overviews.company import Company, Design, build_document
 
@@ -27,7 +27,7 @@ def company(ada, ann, zoe):
 def test_the_filters_of_a_day_apply_to_each_version(company, ann):
     company.approve("first", NEW)
     company.promote("first")
-    browser, today = browse(ann), timezone.now().date()
+    browser, today = sign_in(ann), timezone.now().date()
     for filters, providers in (
         ("system=gamma", ["gamma"]),
         ("team=beta-team", ["beta"]),
@@ -45,7 +45,7 @@ def test_the_filters_of_a_day_apply_to_each_version(company, ann):
 
 
 def test_planned_users_are_listed_apart_from_live_ones(company, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "switched off? Yes" in text(browser.get("/systems/gamma/"))
     company.draft("first", OLD)
     assert browser.get("/systems/beta/down/").context["planned"] == []
@@ -67,7 +67,7 @@ def test_a_draft_replaces_no_live_type_or_criticality_in_the_list(company, ann, 
         document = build_document(NEW)
         document["overview"].update(type="synchronous", criticality=criticality)
         company.draft(slug, NEW, document)
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = text(browser.get("/integrations/?criticality=low&type=bidirectional&columns=type,criticality")).lower()
     assert "low planned: critical" in page and "planned: synchronous" in page
     monkeypatch.setattr("console.authoring.integrations.paginate", partial(paginate, size=1))
@@ -78,12 +78,12 @@ def test_a_draft_replaces_no_live_type_or_criticality_in_the_list(company, ann, 
 
 def test_retiring_names_the_live_parties(company, ann):
     company.approve("first", NEW)
-    page = text(browse(ann).get("/integrations/first/retire/"))
+    page = text(sign_in(ann).get("/integrations/first/retire/"))
     assert "alpha uses beta in Production" in page and "alpha uses gamma in Staging" in page
 
 
 def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monkeypatch):
-    browser, url = browse(ann), "https://payments.example.com/v1"
+    browser, url = sign_in(ann), "https://payments.example.com/v1"
 
     def read_pages():
         return [text(browser.get(path)) for path in ("/systems/beta/", "/systems/beta/down/")]

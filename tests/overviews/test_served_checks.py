@@ -14,7 +14,7 @@ from registry.models import Integration, Notice, SurveyFinding
 from registry.services.authoring import house_rules, rechecks, revisions, surveys
 from registry.services.catalog import entries
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company, Design, build_document
 
 FEW_RETRIES = {"each": "contracts", "require": {"policy.retry.max_retries": {"max": 3}}}
@@ -66,10 +66,10 @@ def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada, ann):
         return [(finding.severity, finding.path) for finding in findings if finding.code == "house/few"]
 
     path = "contracts[payments-api].policy.environments[production].retry.max_retries"
-    assert browse(ann).post("/approval-rules/wider-checks/on/").status_code == 403
+    assert sign_in(ann).post("/approval-rules/wider-checks/on/").status_code == 403
     assert check() == [("hint", path)]
-    assert "Make them binding" in text(browse(ada).get("/rules/house/few/"))
-    browse(ada).post("/approval-rules/wider-checks/on/")
+    assert "Make them binding" in text(sign_in(ada).get("/rules/house/few/"))
+    sign_in(ada).post("/approval-rules/wider-checks/on/")
     assert check() == [("error", path)]
 
 
@@ -93,19 +93,19 @@ def test_rules_see_an_older_version_while_it_is_live(company, ada):
 
     assert check() == ({"hint"}, 2)
     company.promote("first")
-    assert "from before the last release" in text(browse(ada).get("/problems/"))
+    assert "from before the last release" in text(sign_in(ada).get("/problems/"))
     assert check() == (set(), 1)
-    assert "from before the last release" not in text(browse(ada).get("/problems/"))
+    assert "from before the last release" not in text(sign_in(ada).get("/problems/"))
 
 
 @pytest.mark.slow
 def test_an_approval_that_is_not_live_is_a_task(company, ann, zoe):
     notice = Notice.objects.filter(kind="revision.approved").latest("pk")
     assert notice.text.endswith("It is live in Staging. An approver has to promote it to Production.")
-    assert ["Not live in Production yet" in text(browse(person).get("/")) for person in (zoe, ann)] == [True, False]
-    assert "1.0 is live for alpha in Production." in browse(zoe).get("/api/v1/integrations/first/can-retire").text
+    assert ["Not live in Production yet" in text(sign_in(person).get("/")) for person in (zoe, ann)] == [True, False]
+    assert "1.0 is live for alpha in Production." in sign_in(zoe).get("/api/v1/integrations/first/can-retire").text
     company.promote("first")
-    assert "Not live in Production yet" not in text(browse(zoe).get("/"))
+    assert "Not live in Production yet" not in text(sign_in(zoe).get("/"))
 
 
 @pytest.mark.slow
@@ -115,17 +115,17 @@ def test_a_retirement_reaches_the_live_teams_and_shows_who_still_calls(company, 
     company.retire("first")
     assert Notice.objects.filter(kind="integration.retired", person__username="beta-lead").exists()
     for url in ("/systems/beta/", "/systems/beta/down/"):
-        assert "is retired, but alpha still used it" in text(browse(ann).get(url))
+        assert "is retired, but alpha still used it" in text(sign_in(ann).get(url))
 
 
 def test_a_new_environment_comes_last_and_warns_without_a_url(approved, ada, zoe):
-    assert browse(ada).get("/environments/new/").context["form"]["position"].value() == 3
+    assert sign_in(ada).get("/environments/new/").context["form"]["position"].value() == 3
     entries.save_environment(slug="belgium", name="Belgium", by=ada)
-    answer = browse(zoe).get(f"/api/v1/integrations/{approved.slug}/can-release?environment=belgium").json()
+    answer = sign_in(zoe).get(f"/api/v1/integrations/{approved.slug}/can-release?environment=belgium").json()
     assert answer["can_release"]
     assert "no URL for Belgium" in answer["warnings"][0]
     assert "no URL for Belgium" in text(
-        browse(zoe).get(reverse("release", args=[approved.slug]), {"environment": "belgium"})
+        sign_in(zoe).get(reverse("release", args=[approved.slug]), {"environment": "belgium"})
     )
 
 
@@ -149,8 +149,8 @@ def test_the_list_filters_by_the_last_change_or_confirmation(approved, ann):
         "/api/v1/live-versions?on=",
         "/api/v1/integrations?live_on=",
     ):
-        assert browse(ann).get(f"{url}soon").status_code in (400, 422)
-        future = browse(ann).get(f"{url}9999-12-31")
+        assert sign_in(ann).get(f"{url}soon").status_code in (400, 422)
+        future = sign_in(ann).get(f"{url}9999-12-31")
         assert "is in the future" in future.text
         assert (future.status_code == 200) != url.startswith("/api/")
 
@@ -161,7 +161,7 @@ def test_a_draft_hides_no_live_criticality_and_an_event_names_its_own_topic(appr
     document["topics"].append({"name": "other.topic"})
     draft = revisions.start_draft(approved, by=ann)
     revisions.save(draft, document, by=ann, if_match=draft.etag)
-    browser = browse(ann)
+    browser = sign_in(ann)
     for criticality, count in (("low", 1), ("high", 1), ("medium", 0)):
         assert len(browser.get(f"/api/v1/integrations?criticality={criticality}").json()["items"]) == count
     page = text(browser.get("/events/com.example.beta/"))

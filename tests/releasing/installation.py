@@ -112,7 +112,7 @@ class Installation:
 
     def open(self, by, path, **query):
         """Return a function that sends the page's form. It confirms what the page asks, unless `confirms` is false."""
-        browser, url = browsing.browse(self.people[by]), f"{PAGES}/{path}/?{urlencode(query)}"
+        browser, url = browsing.sign_in(self.people[by]), f"{PAGES}/{path}/?{urlencode(query)}"
         page = browser.get(url)
         assert page.status_code == 200
         self.page = browsing.text(page)

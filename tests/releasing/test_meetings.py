@@ -7,7 +7,7 @@ import pytest
 from registry.models import Event, Notice, Release, Rollout, ScheduledRelease
 from registry.services.live import instances
 from registry.services.live.plans import applying
-from tests.console.browsing import browse, markup, text
+from tests.console.browsing import markup, sign_in, text
 from tests.releasing.installation import API, PAGES, REASON, SLUG
 from tests.releasing.steps import FIRST_DESIGN
 
@@ -24,7 +24,7 @@ def override(judge, environment, contract="payments-api", minutes=60, by="otto",
 
 
 def read_page(installation, path, by="abe"):
-    return text(browse(installation.people[by]).get(path))
+    return text(sign_in(installation.people[by]).get(path))
 
 
 def check(installation, **query):
@@ -94,7 +94,7 @@ def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
     judge.take("approve", design=LONGER)
     assert judge.take("promote", "staging", version=1, by="abe") is None
     judge.take("start_rollout", "staging", version=2, confirms=False, by="bea")
-    live = markup(browse(installation.people["abe"]).get(f"{PAGES}/live/?environment=staging"))
+    live = markup(sign_in(installation.people["abe"]).get(f"{PAGES}/live/?environment=staging"))
     [number] = re.findall(r"roll-back/\?environment=staging&amp;to=(\d+)", live)
     installation.open("abe", "live/roll-back", environment="staging", to=number)(**REASON)
     assert "This stops Bea Test’s rollout of 1.2 in Staging. All instances return to 1.1." in installation.page

@@ -21,7 +21,7 @@ from registry.services.authoring import integrations, revisions
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from server.places import PROJECT
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, load_revision, parse, read_text
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import install_node_packages, require_java
@@ -111,7 +111,7 @@ def count_shown_failures(page):
 
 
 def test_a_proposed_timeout_fails_no_call_and_a_typed_one_as_many_as_stated(service, module_change):
-    slug, author = service.options["integration"], browse(module_change.ann)
+    slug, author = service.options["integration"], sign_in(module_change.ann)
     integration = create_draft(slug, module_change.ann)
 
     def sign_total(typed):

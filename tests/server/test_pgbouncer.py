@@ -12,7 +12,7 @@ from django.urls import get_resolver
 from registry.services.accounts import tokens
 from server.launching.ports import find_free_port
 from server.launching.unprivileged import drops_to_nobody, wrap_unprivileged
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.database import owner_url
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
 from tests.server.sites import Site, is_up, wait_until
@@ -75,7 +75,7 @@ def test_pages_live_settings_and_tasks_work_behind_pgbouncer(tmp_path, pooled, a
             f"{site.url}/api/v1/settings/{approved.slug}", headers={"Authorization": f"Bearer {token}"}
         )
         assert response.status_code == 200, response.text
-        cookies = {name: cookie.value for name, cookie in browse(ada).cookies.items()}
+        cookies = {name: cookie.value for name, cookie in sign_in(ada).cookies.items()}
         with httpx.Client(base_url=site.url, cookies=cookies, timeout=60) as client:
             statuses = {path: client.get(path).status_code for path in list_paths(approved.slug)}
         assert [path for path, status in statuses.items() if status == 500] == []

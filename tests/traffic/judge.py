@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry.models import Environment, Measurement
 from registry.services.live import release_checks
 from tests import telemetry
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.traffic.recording import ALWAYS_HEALTHY, GRPC_PROVIDERS, PHASES
 from tests.traffic.shop import FAILING_PROVIDERS
 
@@ -84,7 +84,7 @@ class Judge:
     def check_pages(self, person, pairs):
         """Call this some minutes into a phase."""
         phase, first_minute = find_phase(self.minute)
-        browser = browse(person)
+        browser = sign_in(person)
         problems = browser.get("/problems/")
         outages = [card.outage for card in problems.context["cards"]]
         if phase == "healthy":
@@ -114,7 +114,7 @@ class Judge:
     def check_chart(self, person, pair):
         """Judge the hour's chart, except in the minutes around a change."""
         url = reverse("chart-data", args=[self.integrations[pair].slug], query={"format": "json"})
-        chart = browse(person).get(url).json()
+        chart = sign_in(person).get(url).json()
         for minute in range(8, self.minute):
             if minute not in PHASES and minute - 1 not in PHASES:
                 index = chart["times"].index(self.start_s + 60 * minute)

@@ -18,7 +18,7 @@ from registry.models import Measurement
 from server.launching.ports import find_free_port
 from server.supervise import is_responding
 from tests import telemetry
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.programs import find_program
 from tests.registry.dead_letters.brokers.servers import run_server
 from tests.registry.formats.monitoring.subjects import EVERYTHING, FAST, OPEN, build_payments
@@ -81,7 +81,7 @@ def test_eight_outages_page_the_right_team_once_and_make_eight_rows(catalog, ann
         telemetry.run_worker()
         return Measurement.objects.exclude(integration=None).count()
 
-    browser, alertmanager = browse(ann), f"127.0.0.1:{find_free_port()}"
+    browser, alertmanager = sign_in(ann), f"127.0.0.1:{find_free_port()}"
     expected = sorted({(shop.ON_CALL[pair[0]], pair[1]) for pair in shop.PAIRS if pair[1] in shop.FAILING_PROVIDERS})
     with ExitStack() as stack:
         providers, ports = stack.enter_context(recording.run_services(tmp_path))

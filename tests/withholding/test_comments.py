@@ -10,7 +10,7 @@ from registry.formats.evidence import check
 from registry.models import CommentVersion, Thread, Webhook
 from registry.services.review import comment_versions, proposals, threads
 from registry.support.errors import Conflict
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.withholding.traces import MARK, find_tables, read_answer
 
 BASE = "/integrations/orders-to-payments"
@@ -28,22 +28,22 @@ def comment(review, cora):
 @pytest.mark.slow
 @pytest.mark.parametrize(("action", "label"), [("edit", "Edited"), ("delete", "Deleted")])
 def test_only_auditors_read_the_earlier_text(comment, cora, ann, audrey, action, label, tmp_path):
-    url, client = f"{BASE}/comments/{comment.pk}/", browse(ann)
+    url, client = f"{BASE}/comments/{comment.pk}/", sign_in(ann)
     assert all(MARK in read_answer(client.get(page)) for page in PAGES)
     assert client.post(f"{url}{action}/", {"text": "Better"}).status_code == 403
 
-    assert f"{label} by its writer" in text(browse(cora).post(f"{url}{action}/", {"text": "Better"}, follow=True))
+    assert f"{label} by its writer" in text(sign_in(cora).post(f"{url}{action}/", {"text": "Better"}, follow=True))
 
     assert [page for page in (*PAGES, url) if MARK in read_answer(client.get(page))] == []
     assert find_tables(MARK) == {"comment", "event"}
-    assert all(MARK in read_answer(browse(audrey).get(page)) for page in (url, "/trail/", f"{BASE}/evidence/"))
+    assert all(MARK in read_answer(sign_in(audrey).get(page)) for page in (url, "/trail/", f"{BASE}/evidence/"))
     assert not Thread.objects.get().is_resolved
     zipfile.ZipFile(io.BytesIO(client.get(f"{BASE}/evidence/").content)).extractall(tmp_path)
     assert check.main([str(next(tmp_path.iterdir()))]) == 0
 
 
 def test_the_api_edits_and_deletes(comment, cora, ann):
-    url, client = f"/api/v1{BASE}/comments/{comment.pk}", browse(cora)
+    url, client = f"/api/v1{BASE}/comments/{comment.pk}", sign_in(cora)
     assert client.patch(url, {"text": "Better"}, "application/json").json()["comments"][0]["text"] == "Better"
     [deleted] = client.delete(url).json()["comments"]
     assert (deleted["deleted"], deleted["text"], deleted["proposal"]) == (True, "", None)
@@ -55,6 +55,6 @@ def test_the_api_edits_and_deletes(comment, cora, ann):
 def test_versions_go_with_a_deleted_proposal(draft, ann):
     comment = threads.open_thread(draft, path="", text="First", by=ann).comments.get()
     comment_versions.edit(comment, text="Second", by=ann)
-    client, url = browse(ann), f"{BASE}/discard/"
+    client, url = sign_in(ann), f"{BASE}/discard/"
     client.post(url, form(client.get(url)))
     assert not CommentVersion.objects.exists()

@@ -20,7 +20,7 @@ from registry.models import Integration, Membership, Person, Team, Webhook, With
 from registry.services.audit import webhook_queue
 from tests import landscape
 from tests.access import company
-from tests.console.browsing import browse, read_fragment_form
+from tests.console.browsing import read_fragment_form, sign_in
 from tests.console.document.blocks import Window, parse
 from tests.withholding.traces import KEY, MARK, find_tables
 
@@ -42,7 +42,7 @@ class Judge:
         person.groups.add(landscape.get_group("lead-architects"))
         Membership.objects.create(person=person, team=Team.objects.get(slug="customer"), is_lead=True)
         baker.make(Webhook, kinds=list(webhook_queue.KINDS), url="http://127.0.0.1:9/", created_by=person)
-        self.client, self.caplog = browse(person), caplog
+        self.client, self.caplog = sign_in(person), caplog
         Window(self.client, "orders-to-loyalty").type("overview.purpose", "Something to submit.")
         self.leaks, self.accepted = {}, set()
         caplog.set_level(logging.INFO)
@@ -174,7 +174,7 @@ def walk(node):
 
 
 def test_a_key_that_was_removed_from_any_field_leaves_no_trace(draft, ann):
-    window, leaks = Window(browse(ann)), {}
+    window, leaks = Window(sign_in(ann)), {}
     nodes = {node.pattern: node for node in walk(window.root) if node.is_value and isinstance(node.stored, str)}
     assert len(nodes) > 30
     for pattern, node in nodes.items():

@@ -7,7 +7,7 @@ from registry.models import Comment
 from registry.services.authoring import revisions
 from registry.services.review import pending, proposals
 from registry.support.errors import Conflict
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, Window, load_revision
 from tests.withholding.traces import KEY, MARK, find_tables
 
@@ -35,7 +35,7 @@ def test_the_whole_secret_is_masked_once(typed, expected):
 
 
 def test_the_record_keeps_a_key_and_undo_brings_back_neither_it_nor_a_mask(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     window.type(PURPOSE, f"Call with {KEY[:14]}")
     window.type(PURPOSE, f"Call with {KEY}")
     assert load_revision().record.overview.purpose == f"Call with {KEY}"
@@ -49,7 +49,7 @@ def test_the_record_keeps_a_key_and_undo_brings_back_neither_it_nor_a_mask(draft
 
 
 def test_undo_takes_a_pasted_key_back(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     window.type(PURPOSE, KEY)
     window.press("undo")
     assert load_revision().record == draft.record
@@ -57,20 +57,20 @@ def test_undo_takes_a_pasted_key_back(draft, ann):
 
 
 def test_a_key_does_not_become_a_name(draft, ann):
-    [unsaved] = Window(browse(ann)).type("contracts.0.name", KEY[:14])["unsaved"]
+    [unsaved] = Window(sign_in(ann)).type("contracts.0.name", KEY[:14])["unsaved"]
     assert "like a key" in unsaved["message"]
     assert find_tables(MARK) == set()
 
 
 def test_the_api_masks_a_comment_and_says_so(draft, cora):
     url = "/api/v1/integrations/orders-to-payments/revisions/draft/threads"
-    response = browse(cora).post(url, {"text": f"Try {KEY}"}, "application/json")
+    response = sign_in(cora).post(url, {"text": f"Try {KEY}"}, "application/json")
     assert response.json()["comments"][0]["text"] == "Try [secret removed]"
     assert "rotate it" in response["Registry-Warning"]
 
 
 def test_the_console_advises_to_rotate_a_key_in_a_reason(approved, ann):
-    page = browse(ann).post("/integrations/orders-to-payments/deprecate/", {"reason": KEY}, follow=True)
+    page = sign_in(ann).post("/integrations/orders-to-payments/deprecate/", {"reason": KEY}, follow=True)
     assert "rotate it" in text(page)
     assert find_tables(MARK) == set()
 

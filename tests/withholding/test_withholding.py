@@ -29,7 +29,7 @@ from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape, states
 from tests.access import company
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision
 from tests.withholding.traces import read_answer
 
@@ -106,7 +106,7 @@ def list_urls():
 
 
 def read_routes(person):
-    client, leaks, marked_urls = browse(person), [], []
+    client, leaks, marked_urls = sign_in(person), [], []
     for url in list_urls():
         answer = read_answer(client.get(url))
         if WORD[:8] in answer or HOST in answer:
@@ -129,18 +129,18 @@ def test_no_route_shows_it_to_any_role(withheld, cora, kind):
 
 @pytest.mark.slow
 def test_an_administrator_searches_withholds_and_reverses(corrected, ada, mallory):
-    client, old_version = browse(ada), f"{BASE}/design/?revision=1.0"
+    client, old_version = sign_in(ada), f"{BASE}/design/?revision=1.0"
     preview = text(client.post("/withheld/search/", {"text": NAME}))
     assert "Versions 1 Orders to payments 1.0" in preview and "Audit log" in preview
     assert "epeats withheld text" in text(client.post("/withheld/new/", {"text": NAME, "reason": NAME}))
 
     page_url = client.post("/withheld/new/", {"text": NAME, "reason": REASON})["Location"]
 
-    page = browse(mallory).get(old_version)
+    page = sign_in(mallory).get(old_version)
     assert WORD not in read_answer(page) + Event.objects.latest("pk").data.lower()
     assert f"that {ada.name} has withheld: {REASON}" in text(page)
     client.post(f"{page_url}reverse/", {"reason": "It was made up"})
-    assert NAME in text(browse(mallory).get(old_version))
+    assert NAME in text(sign_in(mallory).get(old_version))
 
 
 @pytest.mark.slow
@@ -165,14 +165,14 @@ def test_a_token_reads_a_valid_record_that_cannot_be_saved_back(withheld, ann, a
 
 @pytest.mark.slow
 def test_a_refused_restore_shows_nothing_in_its_comparison(withheld, ann):
-    page = browse(ann).post(f"{BASE}/restore/?from=1.0", {"section": "overview"})
+    page = sign_in(ann).post(f"{BASE}/restore/?from=1.0", {"section": "overview"})
     assert "contains text that was withheld" in text(page)
     assert WORD not in read_answer(page)
 
 
 @pytest.mark.slow
 def test_a_draft_goes_on_and_its_history_is_masked(draft, ann, ada):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     for typed in (NAME[:-1], NAME, "Nobody"):
         window.type("overview.purpose", typed)
     acts.withhold(NAME, reason=REASON, by=ada)
@@ -190,15 +190,15 @@ def test_a_retired_integration_is_no_longer_found_by_it(approved, ada):
     lifecycle.retire(approved, by=approved.created_by, reason="Replaced")
     url = f'/api/v1/search?q="{approved.purpose[:30].rpartition(" ")[0]}"'
     row = acts.withhold(approved.purpose, reason=REASON, by=ada)
-    assert SLUG not in read_answer(browse(ada).get(url))
+    assert SLUG not in read_answer(sign_in(ada).get(url))
     acts.reverse(row, reason="Harmless", by=ada)
-    assert SLUG in read_answer(browse(ada).get(url))
+    assert SLUG in read_answer(sign_in(ada).get(url))
 
 
 @pytest.mark.slow
 def test_only_an_auditor_opens_the_original_and_that_is_logged(withheld, audrey, ada):
-    url, client = f"/account/originals/{withheld.pk}/", browse(audrey)
-    assert browse(ada).post(url).status_code == 403
+    url, client = f"/account/originals/{withheld.pk}/", sign_in(audrey)
+    assert sign_in(ada).post(url).status_code == 403
     assert WORD not in read_answer(client.get(f"/withheld/{withheld.pk}/"))
     assert NAME in text(client.post(url, follow=True))
     assert Event.objects.get(kind="withholding.opened").actor == audrey
@@ -208,7 +208,7 @@ def test_only_an_auditor_opens_the_original_and_that_is_logged(withheld, audrey,
 
 @pytest.mark.slow
 def test_signatures_and_the_log_verify(withheld, mallory):
-    client = browse(mallory)
+    client = sign_in(mallory)
     assert client.get(f"/api/v1/verify/{Review.objects.earliest('pk').content_hash}").json()["genuine"]
     assert "Chain verified" in text(client.get(f"/trail/?chain={SLUG}"))
 
@@ -217,7 +217,7 @@ def test_signatures_and_the_log_verify(withheld, mallory):
 def test_a_roll_back_warns_and_serves_the_original(withheld, zoe, ada):
     environment = Environment.objects.get(slug="production")
     number = Integration.objects.get().releases.filter(environment=environment).earliest("number").number
-    url, client = f"{BASE}/live/roll-back/?environment=production&to={number}", browse(zoe)
+    url, client = f"{BASE}/live/roll-back/?environment=production&to={number}", sign_in(zoe)
     page = client.get(url)
     assert "This version contains withheld text" in text(page)
     assert "withheld" in client.post(url, form(page, "roll-back") | {"reason": "Outage"})["Registry-Warning"]
@@ -237,7 +237,7 @@ def test_waiting_mails_are_masked(withheld):
 
 @pytest.mark.slow
 def test_evidence_names_what_it_cannot_prove(withheld, mallory, tmp_path, capsys):
-    response = browse(mallory).get(f"{BASE}/evidence/?review={Review.objects.earliest('pk').pk}")
+    response = sign_in(mallory).get(f"{BASE}/evidence/?review={Review.objects.earliest('pk').pk}")
     assert WORD not in read_answer(response)
     zipfile.ZipFile(io.BytesIO(response.content)).extractall(tmp_path)
     [folder] = tmp_path.iterdir()
@@ -266,7 +266,7 @@ def test_the_roll_back_of_a_change_set_warns(withheld, ann, zoe):
     review = Review.objects.latest("pk")
     change_set = baker.make(ChangeSet, title="Correct", created_by=ann, author=ann, submitted_at=timezone.now())
     change_set.entries.create(integration=review.integration, review=review, summary=asdict(Summary()))
-    page = browse(zoe).get(f"/change-sets/{change_set.pk}/roll-back/?environment=production")
+    page = sign_in(zoe).get(f"/change-sets/{change_set.pk}/roll-back/?environment=production")
     assert "This version contains withheld text" in text(page)
 
 
@@ -279,6 +279,6 @@ def test_typographic_signs_are_recognized(encode):
 
 @pytest.mark.slow
 def test_a_streamed_export_is_masked(withheld, ada):
-    response = browse(ada).get("/trail/export.json")
+    response = sign_in(ada).get("/trail/export.json")
     answer = read_answer(response)
     assert response.streaming and WORD not in answer and "withheld-text-" in answer

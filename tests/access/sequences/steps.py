@@ -12,7 +12,7 @@ from registry.services.accounts import single_sign_on
 from registry.services.accounts.identities import Identity
 from tests.access.sequences.model import ROLES, TEAMS, Account
 from tests.console.accounts.steps import NEW_PASSWORD_FORM, get_mailed_link
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 
 OIDC_GROUPS = {"board": ["role:approvers"], "audit": ["role:auditors"], "guests": ["external"]}
 JSON = "application/json"
@@ -91,7 +91,7 @@ class Steps:
         if not account.is_active:
             return
         page, answer = self.random.choice([("lost-device/", ""), ("invite/", "revoke"), ("invite/", "keep")])
-        old_session = browse(load_person(account))
+        old_session = sign_in(load_person(account))
         self.post(account, page, {"tokens": answer})
         assert old_session.get("/account/").status_code == 302
         assert Client().post(get_mailed_link(), NEW_PASSWORD_FORM).status_code == 302
@@ -101,7 +101,7 @@ class Steps:
     def issue_token(self, account):
         if account.is_active:
             fields = {"personal-name": "Laptop", "personal-days": "90"}
-            page = browse(load_person(account)).post("/account/tokens/personal/", fields)
+            page = sign_in(load_person(account)).post("/account/tokens/personal/", fields)
             account.tokens[page.context["plain"]] = False
 
     def revoke_token(self, account):
@@ -115,7 +115,7 @@ class Steps:
         other = self.random.choice(self.accounts)
         today = timezone.now().date()
         period = {"away-starts_on": today, "away-ends_on": today + timedelta(days=3), "away-reason": "Holiday"}
-        response = browse(load_person(account)).post(
+        response = sign_in(load_person(account)).post(
             "/account/away/", {"away-delegate": load_person(other).pk} | period
         )
         if response.get("Location") == "/account/":

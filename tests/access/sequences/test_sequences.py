@@ -21,7 +21,7 @@ from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow
 
@@ -95,12 +95,12 @@ def can_sign(account, review):
         person.socialaccount_set.all().delete()
         person.set_password("known")
         person.save()
-        client, fields = browse(person), {"password": "known", "seen": review.content_hash, "review": review.pk}
+        client, fields = sign_in(person), {"password": "known", "seen": review.content_hash, "review": review.pk}
         return any(has_effect(client, f"{PAGE}/review/sign/{role}/", fields) for role in review.minimums)
 
 
 def try_session(account, service_token, review):
-    client = browse(load_person(account))
+    client = sign_in(load_person(account))
     opens_admin = account.is_active and account.is_staff and not account.is_external
     yield "opens /admin/", client.get("/admin/").status_code == 200, opens_admin
     yield "revokes", has_effect(client, f"/account/tokens/{service_token.pk}/revoke/", {}), account.administers
@@ -148,7 +148,7 @@ def check_history(account, first):
 def test_access_follows_the_model(work, ada, empty_cache, seed, length):
     accounts = list_accounts()
     api = make_token_client(tokens.issue_personal(name="Pipeline", person=ada, by=ada)[1])
-    steps = Steps(accounts, browse(ada), api, Random(seed))
+    steps = Steps(accounts, sign_in(ada), api, Random(seed))
     for account in accounts:
         steps.issue_token(account)
     differences, operators = {}, {}

@@ -10,7 +10,7 @@ from registry.formats import importers
 from registry.models import Integration
 from registry.services.review import submitting
 from tests import states
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.registry.design.compatibility.judged_pairs import PAIRS, VERDICTS
 from tests.registry.design.compatibility.sample_apis import BASIC, describe_call
 from tests.registry.services.authoring.described_api import submit
@@ -71,7 +71,7 @@ def test_plan_sync_and_review_agree(pair, integration, ann, sign, client_for, mo
         assert (step["verdict"], step["difference"]["verdict"], step["verdict_limit"]) == (expected, expected, "")
 
     submit(Integration.objects.get().current, ann)
-    assert browse(ann).get(f"/integrations/{SLUG}/review/").context["verdict"].name == expected
+    assert sign_in(ann).get(f"/integrations/{SLUG}/review/").context["verdict"].name == expected
 
 
 def test_a_new_integration_keeps_its_description(ann, client_for):

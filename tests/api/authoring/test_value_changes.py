@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Review, Revision
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.landscape import build_document
 
 JSON = "application/json"
@@ -85,7 +85,7 @@ def test_an_answer_follows_a_new_name_and_ends_with_a_value(client):
 def test_a_saved_answer_beside_its_value_is_not_shown(next_draft, client, ann, others):
     answers = UNKNOWN + others
     assert send(client, "put", build_document(answers=answers)).json()["answers"] == answers
-    browser = browse(ann)
+    browser = sign_in(ann)
     for name in ("markdown", "html"):
         export = browser.get(f"{INTEGRATION}/exports/{name}?version=draft")
         assert "500" in export.text and "ask the vendor" not in export.text

@@ -11,7 +11,7 @@ from registry.models import Alert, Environment, Integration, Person
 from registry.services.live import release_checks
 from registry.services.monitoring import alerts
 from tests.api.conftest import ClientFactory
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 WEBHOOK = "/api/v1/alerts"
 LIST = "/api/v1/integrations/orders-to-payments/alerts"
@@ -62,7 +62,7 @@ def test_an_alert_is_shown_until_it_is_resolved(
     [row] = client.get(LIST).json()["items"]
     assert (row["name"], row["severity"], row["environment"]) == ("HighErrorRate", "high", "production")
     assert row["is_firing"] and get_alert_check_state(approved) == "failed"
-    page = browse(oncall).get(reverse("live", args=[approved.slug]))
+    page = sign_in(oncall).get(reverse("live", args=[approved.slug]))
     assert "HighErrorRate (high) in Production, firing since just now" in text(page)
     assert "&lt;b&gt;fail&lt;/b&gt;" in page.content.decode()
 

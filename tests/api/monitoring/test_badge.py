@@ -11,7 +11,7 @@ from api.monitoring.badge import draw
 from registry.models import Integration, Person
 from registry.services.live import overrides
 from registry.services.monitoring import badges
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.landscape import Catalog
 
 
@@ -33,7 +33,7 @@ def test_badge_shows_whether_newest_version_can_be_released(
     patch = {"contracts": {"payments-api": {"timeouts": {"read_ms": 900}}}}
     overrides.begin(approved, catalog.environments["production"], patch=patch, reason="x", minutes=15, by=oncall)
     assert read(url) == "Production: 1.0 blocked: override"
-    page = browse(oncall).get(reverse("integration", args=[approved.slug]), {"show": "checks"}).content.decode()
+    page = sign_in(oncall).get(reverse("integration", args=[approved.slug]), {"show": "checks"}).content.decode()
     assert url.replace("&", "&amp;") in page
 
 

@@ -17,7 +17,7 @@ NEW_PASSWORD = "plum-harbour-41"
 NEW_PASSWORD_FORM = {"new_password": NEW_PASSWORD, "repeated": NEW_PASSWORD}
 
 
-def sign_in(client: Client, username: str, password: str = "", **extra: Any) -> Any:
+def submit_password(client: Client, username: str, password: str = "", **extra: Any) -> Any:
     return client.post("/sign-in/", {"username": username, "password": password or username}, **extra)
 
 

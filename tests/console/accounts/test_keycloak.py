@@ -74,7 +74,7 @@ def visit_keycloak(url, username, cookies):
     return response.headers["Location"], has_form
 
 
-def sign_in(username, cookies):
+def sign_in_at_keycloak(username, cookies):
     client = Client()
     client.get(visit_keycloak(get_redirect_url(client.get("/sign-in/sso/")), username, cookies)[0])
     return client
@@ -88,7 +88,7 @@ def test_keycloak_signs_in_by_groups_and_roles_confirms_a_signature_and_signs_ou
         # Keycloak's first answers take seconds on a busy machine.
         settings.SOCIALACCOUNT_REQUESTS_TIMEOUT = 60
         cookies: dict[str, str] = {}
-        kim = sign_in("kim", cookies)
+        kim = sign_in_at_keycloak("kim", cookies)
         person = Person.objects.get(username="kim")
         assert (person.name, person.email) == ("Kim Keys", "kim@example.com")
         assert people.get_access(person).roles == {"approvers", "architects"}
@@ -100,11 +100,11 @@ def test_keycloak_signs_in_by_groups_and_roles_confirms_a_signature_and_signs_ou
         sign_out_url = get_redirect_url(kim.post("/sign-out/"))
         assert visit_keycloak(sign_out_url, "kim", cookies) == ("http://testserver/sign-in/", False)
 
-        assert not is_signed_in(sign_in("sal", {}))
+        assert not is_signed_in(sign_in_at_keycloak("sal", {}))
         refused = ProviderAnswer.objects.exclude(refusal="").get()
         assert dict(refused.claims)["groups"] == '["/sales"]'
         assert "not verified" in refused.notes[0]
         settings.OIDC_GROUPS_CLAIM, settings.OIDC_GROUPS = "realm_access.roles", {"operator": ["role:on-call"]}
         settings.OIDC_CLIENT_AUTH = "client_secret_basic"
-        assert is_signed_in(sign_in("sal", {}))
+        assert is_signed_in(sign_in_at_keycloak("sal", {}))
         assert people.get_access(Person.objects.get(username="sal")).roles == {"on-call"}

@@ -23,19 +23,19 @@ from tests.console.accounts.steps import (
     add_app,
     get_mailed_link,
     is_signed_in,
-    sign_in,
+    submit_password,
 )
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
 
 
 @pytest.fixture
 def root(db) -> Client:
-    return browse(Person.objects.create_superuser("root", password="root"))
+    return sign_in(Person.objects.create_superuser("root", password="root"))
 
 
 def test_password_change_ends_other_sessions_and_notifies_the_user(ann):
-    this_session, other_session = browse(ann), browse(ann)
+    this_session, other_session = sign_in(ann), sign_in(ann)
     for wrong in ({"password": "wrong"}, {"repeated": "other"}, dict.fromkeys(NEW_PASSWORD_FORM, "password1")):
         assert (
             this_session.post(
@@ -45,19 +45,19 @@ def test_password_change_ends_other_sessions_and_notifies_the_user(ann):
         )
     this_session.post("/account/security/password/", {"password": "ann", **NEW_PASSWORD_FORM})
     assert (is_signed_in(this_session), is_signed_in(other_session)) == (True, False)
-    assert [sign_in(Client(), "ann", password).status_code for password in ("ann", NEW_PASSWORD)] == [400, 302]
+    assert [submit_password(Client(), "ann", password).status_code for password in ("ann", NEW_PASSWORD)] == [400, 302]
     outbox.deliver()
     assert [message.to for message in mail.outbox] == [[ann.email]]
 
 
 def test_a_reset_link_works_once_and_keeps_the_second_factor(client, ann):
-    add_app(browse(ann), "ann")
+    add_app(sign_in(ann), "ann")
     client.post("/sign-in/forgot/", {"email": "ANN@example.com"})
     link = get_mailed_link()
     assert link.partition("=")[2] not in str(list(OutboxMessage.objects.values()))
     assert client.post(link.replace("reset", "invitation"), NEW_PASSWORD_FORM).status_code == 410
     assert [client.post(link, NEW_PASSWORD_FORM).status_code for _ in range(2)] == [302, 410]
-    assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/sign-in/code/"
+    assert submit_password(client, "ann", NEW_PASSWORD)["Location"] == "/sign-in/code/"
 
 
 def test_old_and_altered_links_do_not_work(client, ann):
@@ -84,7 +84,7 @@ def test_password_set_by_administrator_must_be_changed_before_use(client, root, 
     root.post(f"/people/{ann.pk}/password/", dict.fromkeys(NEW_PASSWORD_FORM, temporary))
     with pytest.raises(NotAllowed, match="Someone else has set your password"):
         reviews.sign(review, role="author", by=ann, password=temporary, seen_hash=review.content_hash)
-    assert sign_in(client, "ann", temporary)["Location"] == "/sign-in/new-password/"
+    assert submit_password(client, "ann", temporary)["Location"] == "/sign-in/new-password/"
     with QueryLimit(5):
         client.get("/sign-in/new-password/")
     assert client.post("/sign-in/new-password/", dict.fromkeys(NEW_PASSWORD_FORM, temporary)).status_code == 400
@@ -98,7 +98,7 @@ def test_password_set_by_administrator_must_be_changed_before_use(client, root, 
 def test_a_password_from_the_command_line_is_temporary(client, ann, monkeypatch):
     monkeypatch.setattr("getpass.getpass", lambda prompt: NEW_PASSWORD)
     call_command("changepassword", "ann", stdout=io.StringIO())
-    assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/sign-in/new-password/"
+    assert submit_password(client, "ann", NEW_PASSWORD)["Location"] == "/sign-in/new-password/"
 
 
 def test_migration_marks_passwords_set_by_others(ada, ann, zoe, cora):

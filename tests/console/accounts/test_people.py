@@ -21,9 +21,9 @@ from tests.console.accounts.steps import (
     get_mailed_link,
     is_signed_in,
     list_person_events,
-    sign_in,
+    submit_password,
 )
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
 NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
@@ -31,7 +31,7 @@ NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
 
 def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, catalog):
     access = {"roles": "architects", "teams": "checkout", "leads": "payments", "is_external": "on"}
-    browse(ada).post("/people/invite/", NINA | access)
+    sign_in(ada).post("/people/invite/", NINA | access)
     link = get_mailed_link()
     client.post(link, NEW_PASSWORD_FORM)
     assert is_signed_in(client)
@@ -42,7 +42,7 @@ def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, 
 
 
 def test_invalid_invitations_are_explained_at_their_field(ada, settings):
-    client = browse(ada)
+    client = sign_in(ada)
     for field, value in (("username", "ADA"), ("username", "a b"), ("name", "a\u202eb"), ("roles", "kings")):
         assert list(client.post("/people/invite/", NINA | {field: value}).context["form"].errors) == [field]
     settings.PUBLIC_URL = ""
@@ -51,7 +51,7 @@ def test_invalid_invitations_are_explained_at_their_field(ada, settings):
 
 
 def test_an_address_is_only_invited_again_after_a_warning(ada, ann):
-    client, invitation = browse(ada), NINA | {"email": ann.email.upper()}
+    client, invitation = sign_in(ada), NINA | {"email": ann.email.upper()}
     assert "this address anyway" not in text(client.get("/people/invite/"))
     page = text(client.post("/people/invite/", invitation))
     assert f"{ann.name} (ann) already has this address." in page
@@ -62,14 +62,14 @@ def test_an_address_is_only_invited_again_after_a_warning(ada, ann):
 
 
 def test_only_administrators_manage_people(ann, zoe):
-    client = browse(ann)
+    client = sign_in(ann)
     for page in ("invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):
         assert client.post(f"/people/{page}", NINA | {"roles": "administrators"}).status_code == 403
 
 
 def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
     for _ in range(2):
-        browse(ada).post(f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
+        sign_in(ada).post(f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
     change, _joining = Event.objects.filter(kind="person.changed", subject="person/cora")
     data = change.details
     assert (data["before"]["leads"], data["after"]["leads"], data["after"]["groups"]) == (
@@ -81,14 +81,14 @@ def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
 
 def test_many_teams_are_entered_by_name(ada, ann):
     Team.objects.bulk_create(Team(slug=f"t{number}", name="Team") for number in range(people_forms.MAX_CHECKBOXES + 1))
-    client = browse(ada)
+    client = sign_in(ada)
     assert client.post(f"/people/{ann.pk}/", {"teams": "t1, nope"}).status_code == 400
     client.post(f"/people/{ann.pk}/", {"teams": "T2,t1"})
     assert client.get(f"/people/{ann.pk}/").context["form"]["teams"].value() == "t1, t2"
 
 
 def test_administrators_cannot_lock_themselves_out(ada):
-    client = browse(ada)
+    client = sign_in(ada)
     assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("", "active/", "invite/")] == [
         400,
         403,
@@ -100,25 +100,25 @@ def test_administrators_cannot_lock_themselves_out(ada):
 
 
 def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
-    sign_in(client, "ann")
+    submit_password(client, "ann")
     script = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='CI', person=ann, by=ann)[1]}"})
     assert script.get("/api/v1/integrations").status_code == 200
-    browse(ada).post(f"/people/{ann.pk}/active/")
-    assert (script.get("/api/v1/integrations").status_code, sign_in(Client(), "ann").status_code) == (401, 400)
-    browse(ada).post(f"/people/{ann.pk}/active/", {"reactivate": "1"})
+    sign_in(ada).post(f"/people/{ann.pk}/active/")
+    assert (script.get("/api/v1/integrations").status_code, submit_password(Client(), "ann").status_code) == (401, 400)
+    sign_in(ada).post(f"/people/{ann.pk}/active/", {"reactivate": "1"})
     assert not is_signed_in(client)
-    assert sign_in(client, "ann").status_code == 302
+    assert submit_password(client, "ann").status_code == 302
 
 
 def test_a_new_invitation_replaces_all_ways_to_sign_in(client, ada, ann):
-    add_app(browse(ann), "ann")
+    add_app(sign_in(ann), "ann")
     invitation_links = []
     for _ in range(2):
-        browse(ada).post(f"/people/{ann.pk}/invite/")
+        sign_in(ada).post(f"/people/{ann.pk}/invite/")
         invitation_links.append(get_mailed_link())
-    assert sign_in(client, "ann").status_code == 400
+    assert submit_password(client, "ann").status_code == 400
     assert [Client().post(link, NEW_PASSWORD_FORM).status_code for link in invitation_links] == [410, 302]
-    assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/"
+    assert submit_password(client, "ann", NEW_PASSWORD)["Location"] == "/"
 
 
 def test_the_first_administrator_comes_from_a_command(client, ada):
@@ -134,7 +134,7 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
 
 
 def test_people_pages_query_counts_and_search(ada, cora, catalog):
-    client = browse(ada)
+    client = sign_in(ada)
     for page, max_queries in {"": 15, "invite/": 10, f"{cora.pk}/": 52}.items():
         with QueryLimit(max_queries):
             assert client.get(f"/people/{page}").status_code == 200
@@ -142,7 +142,7 @@ def test_people_pages_query_counts_and_search(ada, cora, catalog):
 
 
 def test_a_mistyped_invitation_is_corrected_until_it_is_accepted(client, ada, ann):
-    browser = browse(ada)
+    browser = sign_in(ada)
     browser.post("/people/invite/", NINA | {"email": "nina@exmaple.com"})
     stray_link, page = get_mailed_link(), f"/people/{Person.objects.get(username='nina').pk}/"
     assert "already has this address" in text(browser.post(page, NINA | {"email": ann.email}))

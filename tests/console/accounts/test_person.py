@@ -17,7 +17,7 @@ from server.launching.ports import find_free_port
 from tests import landscape, letters
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
 from tests.queries import QueryLimit
 
@@ -59,7 +59,7 @@ def list_shown_kinds(page):
 
 
 def test_an_auditor_reads_and_exports_everything_without_secrets(secrets, ann):
-    client = browse(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
+    client = sign_in(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
     page = client.get(f"/people/{ann.pk}/")
     expected = {kind.key for kind in (*holdings.RIGHTS, *holdings.POSSESSIONS)} | {"reviews", "redrives"}
     assert list_shown_kinds(page) == expected
@@ -75,7 +75,7 @@ def test_an_auditor_reads_and_exports_everything_without_secrets(secrets, ann):
 
 
 def test_an_administrator_ends_everything_that_a_leaver_has(secrets, ann, ada):
-    client, url = browse(ada), f"/people/{ann.pk}/"
+    client, url = sign_in(ada), f"/people/{ann.pk}/"
     assert not parse(client.get(url).content).select("[data-kind=reviews] form, [data-kind=redrives] form")
     assert client.post(f"{url}end/", {"kind": "redrives", "key": RedriveJob.objects.get().pk}).status_code == 403
     page = client.post(f"{url}deactivate/", follow=True)
@@ -89,13 +89,13 @@ def test_an_administrator_ends_everything_that_a_leaver_has(secrets, ann, ada):
 
 
 def test_the_hand_over_names_what_the_page_shows(secrets, ada):
-    preview = text(browse(ada).get("/reorganise/?kind=leave&subject=ann&target=cora"))
+    preview = text(sign_in(ada).get("/reorganise/?kind=leave&subject=ann&target=cora"))
     names = ("Laptop", "Main branch", "Orders (reg_", "Pipeline", "Chat", "for Ann Archer", "orders.events.dead")
     assert [name for name in names if name not in preview] == []
 
 
 def test_a_lost_device_names_the_tokens_that_still_work(secrets, ann, ada):
-    page = browse(ada).post(f"/people/{ann.pk}/lost-device/", follow=True)
+    page = sign_in(ada).post(f"/people/{ann.pk}/lost-device/", follow=True)
     names = [entry.text.partition(" (")[0] for entry in parse(page.content).select(".notice li")]
     assert names == ["Orders", "Main branch"]
     assert [make_token_client(secret).get("/api/v1/about").status_code for secret in secrets[:3]] == [401, 200, 200]
@@ -103,7 +103,7 @@ def test_a_lost_device_names_the_tokens_that_still_work(secrets, ann, ada):
 
 @pytest.mark.parametrize(("page", "max_queries"), [("{}/", 52), ("export.csv", 32), ("production/", 15)])
 def test_the_queries_do_not_grow_with_what_people_hold(ann, ada, page, max_queries):
-    client, limit = browse(ada), QueryLimit(max_queries)
+    client, limit = sign_in(ada), QueryLimit(max_queries)
     for count in (1, 5):
         for _ in range(count):
             tokens.issue_personal(name="Laptop", person=ann, by=ann)
@@ -114,7 +114,7 @@ def test_the_queries_do_not_grow_with_what_people_hold(ann, ada, page, max_queri
 def test_a_delegation_says_that_its_delegate_has_left_the_team(catalog, ada, cora, mia):
     delegate(cora, mia)
     people.change_access(mia, Access(), by=ada)
-    assert f"Mia Marsh can't sign for {cora.name}" in text(browse(cora).get("/account/"))
+    assert f"Mia Marsh can't sign for {cora.name}" in text(sign_in(cora).get("/account/"))
     for _ in range(2):
         tasks.recheck.run()
     assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
@@ -131,13 +131,13 @@ def test_a_leavers_paused_redrive_passes_to_those_on_call(approved, catalog, ada
         tasks.recheck.run()
     told = Notice.objects.filter(kind__startswith="redrive.").values_list("person__username", flat=True)
     assert sorted(told) == ["otto", "zoe"]
-    [task] = browse(oncall).get("/").context["tasks"]
+    [task] = sign_in(oncall).get("/").context["tasks"]
     assert (task.action, task.url) == ("Decide", f"/dead-letters/redrives/{job.pk}/")
-    assert "Lea Leaver may no longer redrive" in text(browse(oncall).get(task.url))
+    assert "Lea Leaver may no longer redrive" in text(sign_in(oncall).get(task.url))
 
 
 def test_a_review_whose_only_lead_becomes_an_auditor_is_a_task_for_administrators(review, ada, paul):
-    client = browse(ada)
+    client = sign_in(ada)
     client.post(f"/people/{paul.pk}/", {"roles": "auditors", "leads": "payments"})
     tasks.recheck.run()
     [task] = client.get("/").context["tasks"]

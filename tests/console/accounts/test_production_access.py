@@ -13,14 +13,14 @@ from registry.services.accounts.people import Access
 from registry.services.audit import events, integrity
 from tests import landscape
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 PAGE = "/people/production/"
 
 
 @pytest.fixture
 def auditor(ada):
-    return browse(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
+    return sign_in(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
 
 
 def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada, ann):
@@ -58,7 +58,7 @@ def test_an_impossible_day_is_refused(auditor, day):
 def test_the_log_tells_a_token_from_its_owner(auditor, ada, ann):
     token, secret = tokens.issue_personal(name="Laptop", person=ada, by=ada)
     make_token_client(secret).delete("/api/v1/people/ann")
-    browse(ada).post(f"/people/{ann.pk}/reactivate/")
+    sign_in(ada).post(f"/people/{ann.pk}/reactivate/")
     page = auditor.get("/trail/", {"token": f"reg_{token.prefix}"})
     assert [event.kind for event in page.context["events"]] == ["person.deactivated", "token.issued"]
     history = auditor.get("/trail/", {"about": "ann"}).context["events"]

@@ -25,8 +25,8 @@ from tests.console.accounts.identity_provider import (
     sign_in_with_sso,
     start_signing,
 )
-from tests.console.accounts.steps import NEW_PASSWORD_FORM, add_app, generate_app_code, is_signed_in, sign_in
-from tests.console.browsing import browse, text
+from tests.console.accounts.steps import NEW_PASSWORD_FORM, add_app, generate_app_code, is_signed_in, submit_password
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
 __all__ = ["provider", "running"]
@@ -56,7 +56,7 @@ def test_administrator_sees_the_claims_and_the_reason_of_a_refusal(provider, set
         "s-1", name="Sam\x00 <b>", email="s@example.com", email_verified=False, realm_access={"roles": ["x"]}
     )
     sign_in_with_sso()
-    browser = browse(ada)
+    browser = sign_in(ada)
     with QueryLimit(10):
         page = browser.get(PAGE)
     for expected in (
@@ -149,7 +149,7 @@ def test_single_sign_on_only_refuses_every_other_way_in(provider, settings, ann,
     settings.OIDC_ONLY = True
     invitation, reset = links.INVITATION.build_url(ann), links.RESET.build_url(ann)
     assert all('type="password"' not in client.get(url).content.decode() for url in ("/sign-in/", invitation))
-    assert "only allows single sign-on" in text(sign_in(client, "ann"))
+    assert "only allows single sign-on" in text(submit_password(client, "ann"))
     for url in (invitation, reset, "/sign-in/passkey/", "/sign-in/forgot/"):
         assert client.post(url, NEW_PASSWORD_FORM | {"email": "ann@example.com"}).status_code == 400
     assert not is_signed_in(client)
@@ -246,7 +246,7 @@ def test_personal_tokens_pause_until_the_next_single_sign_on(provider, ada, clie
 
     recovery.invite_again(get_sam(), revokes_tokens=False, by=ada)
     assert request_after(400).status_code == 401
-    assert browse(ada).post(PAGE, {"days": "-1"}).status_code == 400
-    assert browse(ada).post(PAGE, {"days": "0"}).status_code == 302
+    assert sign_in(ada).post(PAGE, {"days": "-1"}).status_code == 400
+    assert sign_in(ada).post(PAGE, {"days": "0"}).status_code == 302
     assert (access.get_token_days(), request_after(400).status_code) == (0, 200)
     assert Event.objects.get(kind="access.token_days_changed").details["before"] == {"token_days": 30}

@@ -17,9 +17,9 @@ from tests.console.accounts.steps import (
     generate_app_code,
     is_signed_in,
     list_person_events,
-    sign_in,
+    submit_password,
 )
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
 
 
@@ -29,8 +29,8 @@ def count_failures(reason: str) -> float:
 
 def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, ann):
     before = count_failures("password")
-    sign_in(client, "ann", "wrong", REMOTE_ADDR="192.0.2.1")
-    sign_in(client, "typed-my-password", "wrong")
+    submit_password(client, "ann", "wrong", REMOTE_ADDR="192.0.2.1")
+    submit_password(client, "typed-my-password", "wrong")
     failure_events = (
         Event.objects.filter(kind="person.sign_in_failed").order_by("id").values_list("subject", "origin_ip")
     )
@@ -46,14 +46,16 @@ def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, an
 )
 def test_guessing_is_blocked_with_the_time_to_wait(client, ann, zoe, limit, name, address):
     for number in range(limit):
-        assert sign_in(client, name.format(number), "wrong", REMOTE_ADDR=address.format(number)).status_code == 400
+        assert (
+            submit_password(client, name.format(number), "wrong", REMOTE_ADDR=address.format(number)).status_code == 400
+        )
     before = count_failures("blocked")
-    response = sign_in(client, "ann", REMOTE_ADDR=address.format(99))
+    response = submit_password(client, "ann", REMOTE_ADDR=address.format(99))
     assert response.status_code == 429
     assert 1 < int(response["Retry-After"]) <= 900
     assert not is_signed_in(client)
     assert (len(list_person_events()), count_failures("blocked")) == (limit, before + 1)
-    assert sign_in(client, "zoe", REMOTE_ADDR="198.51.100.1").status_code == 302
+    assert submit_password(client, "zoe", REMOTE_ADDR="198.51.100.1").status_code == 302
 
 
 @pytest.mark.slow
@@ -64,7 +66,7 @@ def test_correct_passwords_from_one_office_are_not_limited(ann):
 
 def test_password_alone_does_not_sign_in_with_a_second_factor(client, ann):
     Person.objects.filter(pk=ann.pk).update(is_staff=True)
-    secret, _ = add_app(browse(ann), "ann")
+    secret, _ = add_app(sign_in(ann), "ann")
     credentials = {"username": "ann", "password": "ann", "next": "/admin/"}
     assert client.post("/admin/login/", credentials)["Location"] == "/sign-in/?next=/admin/"
     assert client.post("/sign-in/", credentials)["Location"] == "/sign-in/code/"
@@ -76,28 +78,28 @@ def test_password_alone_does_not_sign_in_with_a_second_factor(client, ann):
 
 
 def test_each_code_works_once(ann):
-    secret, codes = add_app(browse(ann), "ann")
+    secret, codes = add_app(sign_in(ann), "ann")
     for code in (generate_app_code(secret, steps_ahead=1), codes[0].upper()):
         for status in (302, 400):
             client = Client()
-            sign_in(client, "ann")
+            submit_password(client, "ann")
             assert client.post("/sign-in/code/", {"code": code}).status_code == status
     assert RecoveryCode.objects.count() == 9
 
 
 def test_wrong_codes_are_limited_even_if_the_cache_forgets(client, ann):
-    secret, codes = add_app(browse(ann), "ann")
-    sign_in(client, "ann")
+    secret, codes = add_app(sign_in(ann), "ann")
+    submit_password(client, "ann")
     for code in ("x", "ü", "-", "١٢٣٤٥٦", generate_app_code(secret, steps_ahead=100)):
         assert client.post("/sign-in/code/", {"code": code}).status_code == 400
     cache.clear()
-    sign_in(client, "ann")
+    submit_password(client, "ann")
     assert client.post("/sign-in/code/", {"code": codes[0]}).status_code == 429
 
 
 def test_a_new_password_ends_a_sign_in_that_waits_for_its_code(client, ann):
-    _, codes = add_app(browse(ann), "ann")
-    sign_in(client, "ann")
+    _, codes = add_app(sign_in(ann), "ann")
+    submit_password(client, "ann")
     passwords.change(NEW_PASSWORD, by=ann)
     client.post("/sign-in/code/", {"code": codes[0]})
     assert not is_signed_in(client)
@@ -105,7 +107,7 @@ def test_a_new_password_ends_a_sign_in_that_waits_for_its_code(client, ann):
 
 @pytest.mark.slow
 def test_second_factors_only_change_with_the_password(ann):
-    client = browse(ann)
+    client = sign_in(ann)
     secret = client.get("/account/security/app/").context["secret"]
     for code, password in ((generate_app_code(secret), "wrong"), ("12", "ann")):
         assert client.post("/account/security/app/", {"code": code, "password": password}).status_code == 400
@@ -123,7 +125,7 @@ def test_second_factors_only_change_with_the_password(ann):
         "sign_in_failed",
         "second_factor_removed",
     ]
-    assert sign_in(Client(), "ann")["Location"] == "/"
+    assert submit_password(Client(), "ann")["Location"] == "/"
 
 
 def test_malformed_answers_of_passkeys_are_refused(client, ann):
@@ -131,15 +133,15 @@ def test_malformed_answers_of_passkeys_are_refused(client, ann):
     for answer in ("", "null", "[]", "{}", "[" * 5_000, json.dumps({"id": "AA", "rawId": "AA", "response": parts})):
         assert client.post("/sign-in/passkey/", {"answer": answer}).status_code == 400
         form_data = {"answer": answer, "name": "Key", "password": "ann"}
-        assert browse(ann).post("/account/security/passkeys/new/", form_data).status_code == 400
+        assert sign_in(ann).post("/account/security/passkeys/new/", form_data).status_code == 400
 
 
 def test_users_list_and_end_only_their_own_sessions(ann, zoe):
     Person.objects.filter(pk=ann.pk).update(is_external=True)
     current, phone, laptop, other = clients = [Client() for _ in range(4)]
-    sign_in(phone, "ann", HTTP_USER_AGENT="Mozilla/5.0 (Linux; Android 15) Chrome/140.0 Safari/537.36")
+    submit_password(phone, "ann", HTTP_USER_AGENT="Mozilla/5.0 (Linux; Android 15) Chrome/140.0 Safari/537.36")
     for client, name in ((current, "ann"), (laptop, "ann"), (other, "zoe")):
-        sign_in(client, name)
+        submit_password(client, name)
     sessions = [session[1:] for session in current.get("/account/").context["sessions"]]
     assert sessions == [("Unknown browser", False), ("Unknown browser", True), ("Chrome on Android", False)]
     for client in (phone, other):
@@ -150,7 +152,7 @@ def test_users_list_and_end_only_their_own_sessions(ann, zoe):
 
 
 def test_queries_of_the_security_pages(ann, zoe):
-    client = browse(ann)
+    client = sign_in(ann)
     add_app(client, "ann")
     key = Passkey.objects.create(person=zoe, name="Key", credential_id=b"1", credential=b"1", counter=0).pk
     pages = {"password/": 5, "app/": 10, "app/remove/": 10, "passkeys/new/": 10, "recovery-codes/": 5}
@@ -161,8 +163,8 @@ def test_queries_of_the_security_pages(ann, zoe):
 
 
 def test_queries_of_the_sign_in_pages(client, ann):
-    add_app(browse(ann), "ann")
-    sign_in(client, "ann")
+    add_app(sign_in(ann), "ann")
+    submit_password(client, "ann")
     pages = {"/sign-in/": 5, "/sign-in/code/": 10, "/sign-in/passkey/": 10, "/sign-in/forgot/": 5}
     for page, max_queries in (pages | {links.RESET.build_url(ann): 5, links.INVITATION.build_url(ann): 5}).items():
         with QueryLimit(max_queries):
@@ -172,8 +174,8 @@ def test_queries_of_the_sign_in_pages(client, ann):
 @pytest.mark.parametrize("name", ["Ann", "ann", "ANN", " ann ", "ann.lee@example.com", "Ann.Lee@EXAMPLE.com"])
 def test_the_username_and_the_address_sign_in_in_any_letter_case(client, ann, name):
     Person.objects.filter(pk=ann.pk).update(username="Ann", email="Ann.Lee@example.com")
-    assert sign_in(client, name, "ANN").status_code == 400
-    sign_in(client, name, "ann")
+    assert submit_password(client, name, "ANN").status_code == 400
+    submit_password(client, name, "ann")
     assert client.session["_auth_user_id"] == str(ann.pk)
 
 
@@ -194,13 +196,13 @@ def test_a_username_wins_over_the_address_of_another_account(ann, zoe):
 
 def test_all_spellings_share_one_limit_which_a_reset_lifts(client, ann):
     for name in ("ann", "ANN", "aNn", ann.email, ann.email.upper()) * 2:
-        assert sign_in(client, name, "wrong").status_code == 400
-    assert sign_in(client, "Ann", "ann").status_code == 429
+        assert submit_password(client, name, "wrong").status_code == 400
+    assert submit_password(client, "Ann", "ann").status_code == 429
     Client().post(links.RESET.build_url(ann), NEW_PASSWORD_FORM)
-    assert sign_in(client, ann.email, NEW_PASSWORD).status_code == 302
+    assert submit_password(client, ann.email, NEW_PASSWORD).status_code == 302
 
 
 def test_spellings_of_an_unknown_name_share_one_limit_too(client, db):
     for name in ("nobody", "NOBODY") * 5:
-        sign_in(client, name, "wrong")
-    assert sign_in(client, "Nobody", "wrong").status_code == 429
+        submit_password(client, name, "wrong")
+    assert submit_password(client, "Nobody", "wrong").status_code == 429

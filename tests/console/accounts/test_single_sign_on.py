@@ -34,8 +34,8 @@ from tests.console.accounts.identity_provider import (
 from tests.console.accounts.identity_provider import (
     running as running,
 )
-from tests.console.accounts.steps import get_mailed_link, is_signed_in, list_person_events, sign_in
-from tests.console.browsing import browse, form, text
+from tests.console.accounts.steps import get_mailed_link, is_signed_in, list_person_events, submit_password
+from tests.console.browsing import form, sign_in, text
 
 pytestmark = pytest.mark.programs
 
@@ -138,12 +138,12 @@ def test_unreachable_provider_shows_an_error_and_allows_sign_out(provider, setti
 
 def test_users_connect_their_own_account_and_lose_its_password(provider, ann, zoe):
     for person in (ann, zoe):
-        client = browse(person)
+        client = sign_in(person)
         client.get(
             sign_in_at_provider(get_redirect_url(client.post("/account/security/sso/", {"password": person.username})))
         )
     assert sign_in_with_sso().session["_auth_user_id"] == str(ann.pk)
-    assert [sign_in(Client(), name).status_code for name in ("ann", "zoe")] == [400, 302]
+    assert [submit_password(Client(), name).status_code for name in ("ann", "zoe")] == [400, 302]
 
 
 def test_an_invitation_can_be_accepted_without_any_group(provider, client, ada):

@@ -9,14 +9,14 @@ from registry.dead_letters import actions as decided
 from registry.models import Environment, Event, Integration, Person
 from registry.services.notifications import webhooks
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 
 def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
     broker = letters.create_broker(Environment.objects.get(slug="production"))
     source = letters.create_source(approved, broker, by=ops)
     decided.park(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
-    page = browse(ops).get(reverse("audit-log"), {"kind": "letter."})
+    page = sign_in(ops).get(reverse("audit-log"), {"kind": "letter."})
     assert "Dead letters parked letter.parked" in text(page)
     assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()
 
@@ -24,7 +24,7 @@ def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: P
 def test_webhook_can_subscribe_to_dead_letter_events(ada: Person) -> None:
     kinds = ["letter.assigned", "source.mode_changed"]
     webhook, _ = webhooks.save(name="Pager", url="https://93.184.216.34/", kinds=kinds, is_active=True, by=ada)
-    page = browse(ada).get(reverse("webhook", args=[webhook.pk]))
+    page = sign_in(ada).get(reverse("webhook", args=[webhook.pk]))
     assert "Dead-letter source: reading mode changed" in text(page)
     assert "Dead letters assigned" in text(page)
 
@@ -41,14 +41,14 @@ def test_webhook_can_subscribe_to_dead_letter_events(ada: Person) -> None:
     ],
 )
 def test_log_is_searched_by_displayed_names(approved: Integration, ann: Person, params: dict[str, str]) -> None:
-    page = text(browse(ann).get(reverse("audit-log"), params))
+    page = text(sign_in(ann).get(reverse("audit-log"), params))
     assert "revision.approved" in page
     assert "review.signed" not in page
 
 
 def test_log_is_filtered_by_date(approved: Integration, ann: Person) -> None:
     def is_listed(**days: str) -> bool:
-        return "revision.approved" in text(browse(ann).get(reverse("audit-log"), days | {"kind": "revision.approved"}))
+        return "revision.approved" in text(sign_in(ann).get(reverse("audit-log"), days | {"kind": "revision.approved"}))
 
     approved_at = Event.objects.get(kind="revision.approved").at
     today, tomorrow = (f"{approved_at + timedelta(days=days):%Y-%m-%d}" for days in (0, 1))
@@ -59,5 +59,5 @@ def test_log_is_filtered_by_date(approved: Integration, ann: Person) -> None:
 
 def test_each_event_shows_its_time_with_its_zone(approved: Integration, ann: Person) -> None:
     event = Event.objects.filter(kind="revision.approved").get()
-    page = text(browse(ann).get(reverse("audit-log"), {"kind": "revision.approved"}))
+    page = text(sign_in(ann).get(reverse("audit-log"), {"kind": "revision.approved"}))
     assert f"{event.at:%d %b %Y, %H:%M:%S} UTC" in page

@@ -12,7 +12,7 @@ from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import resubmit, upload_file
-from tests.console.browsing import browse, markup, text
+from tests.console.browsing import markup, sign_in, text
 from tests.drafts import save_section
 from tests.registry.formats.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.formats.importers.documents.sample_documents import AGREEMENT, build_word
@@ -24,7 +24,7 @@ NOTE = {"title": "Scope", "section": "overview", "text": "Refunds are **excluded
 
 def attach(person, files):
     uploads = [SimpleUploadedFile(name, content) for name, content in files.items()]
-    return browse(person).post(f"{PAGE}edit/attachments/new/", {"file": uploads}, follow=True)
+    return sign_in(person).post(f"{PAGE}edit/attachments/new/", {"file": uploads}, follow=True)
 
 
 def add_note(draft, by):
@@ -36,7 +36,7 @@ def add_note(draft, by):
 def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(draft, ann):
     assert "flow.png is attached" in text(attach(ann, {"flow.png": PNG}))
     states.submit(add_note(draft, ann), by=ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     preview = browser.post(f"{PAGE}edit/notes/preview/", {"notes.0.text": NOTE["text"]})
     for page in (browser.get(f"{PAGE}design/"), preview, browser.get(f"{PAGE}review/")):
         assert "<strong>excluded</strong>" in markup(page)
@@ -45,7 +45,7 @@ def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(dra
 
 def test_search_finds_the_text_of_a_note(draft, ann):
     add_note(draft, ann)
-    assert "Orders to payments" in text(browse(ann).get("/search/?q=refunds"))
+    assert "Orders to payments" in text(sign_in(ann).get("/search/?q=refunds"))
 
 
 @pytest.mark.slow
@@ -60,7 +60,7 @@ def test_search_finds_the_text_of_a_note(draft, ann):
 )
 def test_a_file_is_served_by_its_content_and_runs_nothing(draft, ann, content, media_type, disposition):
     attach(ann, {"file": content})
-    response = browse(ann).get(f"/attachments/{attached_files.compute_digest(content)}/page.html")
+    response = sign_in(ann).get(f"/attachments/{attached_files.compute_digest(content)}/page.html")
     assert (response.content, response["Content-Type"]) == (content, media_type)
     assert response["Content-Disposition"].startswith(disposition)
     assert response["Content-Security-Policy"].startswith("sandbox; default-src 'none'")
@@ -110,13 +110,13 @@ def test_external_users_only_get_the_files_of_their_own_integrations(draft, ann,
     foreign = integrations.create(name="Payroll", slug="payroll", by=ann)
     [(_, foreign_file)] = attachments.attach(get_current_draft(foreign.slug), {"salaries.csv": b"a,b"}, by=ann)
     attach(ann, {"flow.png": PNG})
-    responses = [browse(erik).get(f"/attachments/{digest}/a") for digest in (PNG_DIGEST, foreign_file.pk)]
+    responses = [sign_in(erik).get(f"/attachments/{digest}/a") for digest in (PNG_DIGEST, foreign_file.pk)]
     assert [response.status_code for response in responses] == [200, 404]
 
 
 @pytest.mark.slow
 def test_the_pictures_of_a_word_file_are_only_stored_when_the_import_is_confirmed(catalog, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     preview = upload_file(browser, build_word(), "agreement.docx")
     assert "Mapping" in text(preview)
     assert not AttachedFile.objects.exists()
@@ -126,12 +126,12 @@ def test_the_pictures_of_a_word_file_are_only_stored_when_the_import_is_confirme
 
 
 def test_the_preview_names_what_the_conversion_lost(catalog, ann):
-    preview = upload_file(browse(ann), b"<h1>Link</h1><p>Daily.</p><p hidden>Not on Sundays</p>", "link.html")
+    preview = upload_file(sign_in(ann), b"<h1>Link</h1><p>Daily.</p><p hidden>Not on Sundays</p>", "link.html")
     assert "Hidden text is not imported: “Not on Sundays”" in text(preview)
 
 
 def test_each_selected_heading_becomes_an_integration_with_the_shared_text(catalog, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     preview = upload_file(browser, AGREEMENT, "agreement.md")
     resubmit(browser, preview, create="1", split="1", only=["Lab results", "Invoices"])
     titles = {
@@ -146,6 +146,6 @@ def test_each_selected_heading_becomes_an_integration_with_the_shared_text(catal
     ("name", "content"), [("page.doc", EXPORTED_PAGE), ("page.xml", STORED_PAGE)], ids=["Word", "storage"]
 )
 def test_a_page_of_confluence_becomes_a_draft(catalog, ann, name, content):
-    browser = browse(ann)
+    browser = sign_in(ann)
     resubmit(browser, upload_file(browser, content, name), slug="office", create="1")
     assert [note.text for note in get_current_draft("office").record.notes] == ["It is LIVE"]

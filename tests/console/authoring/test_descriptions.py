@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Description, FollowedSource, Integration, Review, System, Upload
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.formats.importers.samples import PAYMENTS, SHEET, edit_payments
 
@@ -23,7 +23,7 @@ def upload(client, url, files):
 
 @pytest.mark.slow
 def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(integration, ann, mallory):
-    client = browse(ann)
+    client = sign_in(ann)
     preview = upload(client, f"{HOME}/import/", PAYMENTS).url
     assert "dryRun" in text(client.get(f"/imports/{Upload.objects.get().pk}/source/?file=api/paths/payments.yaml"))
     client.post(preview, form(client.get(preview)) | {"create": "1"})
@@ -42,14 +42,14 @@ def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
         with QueryLimit(10):
             assert client.get(f"{API}file/?file={path}").getvalue() == content.encode()
     assert client.get(f"{API}file/?file=other").status_code == 404
-    assert browse(mallory).post(f"{API}remove/").status_code == 403
+    assert sign_in(mallory).post(f"{API}remove/").status_code == 403
     with QueryLimit(25):
         client.post(f"{API}remove/")
     assert client.get(API).status_code == 404
 
 
 def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann):
-    page = upload(browse(ann), f"{HOME}/import/", edit_payments("  type: object", "\ttype: object"))
+    page = upload(sign_in(ann), f"{HOME}/import/", edit_payments("  type: object", "\ttype: object"))
     assert "api/schemas.yaml line 2" in text(page) and "<mark>\ttype: object</mark>" in page.text
     assert not Upload.objects.exists()
 
@@ -57,7 +57,7 @@ def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann
 @pytest.mark.slow
 def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_host):
     client, form_data = (
-        browse(ann),
+        sign_in(ann),
         {"url": f"{file_host.url}/api/openapi.yaml", "schedule": "daily", "credential": "s3cret"},
     )
     with QueryLimit(10):
@@ -80,7 +80,7 @@ def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_hos
 @pytest.mark.usefixtures("catalog")
 def test_administrator_and_architect_each_import_their_part_of_a_sheet(ada, ann):
     for person, counts in ((ada, (4, 0)), (ann, (2, 2)), (ann, (0, 2))):
-        client = browse(person)
+        client = sign_in(person)
         preview = upload(client, "/landscape/import/", {"list.csv": SHEET}).url
         plan = client.get(preview).context["plan"]
         client.post(preview)

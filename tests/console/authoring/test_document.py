@@ -12,7 +12,7 @@ from registry.design.record.notes import NoteSection
 from registry.models import Integration, Person, Release, Revision, System
 from registry.services.catalog import entries as catalogs
 from tests.console.authoring.samples import get_document_page
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, parse, run_command
 from tests.drafts import save_section
 
@@ -81,10 +81,10 @@ def test_chapters_cover_the_record_and_are_those_that_notes_name() -> None:
 
 def test_only_editors_can_add_what_is_unused(ann: Person, mallory: Person, approved: Integration) -> None:
     add_line = "[data-command] [name=at][value=events]"
-    page = browse(mallory).get(DESIGN)
+    page = sign_in(mallory).get(DESIGN)
     assert "Events Nothing stated" in text(page)
     assert not parse(page.content).select(add_line)
-    client = browse(ann)
+    client = sign_in(ann)
     assert parse(client.get(DESIGN).content).select(add_line)
     assert run_command(client, "add", "events", "paid")["opens"] == "events[paid]"
     assert not parse(client.get(DESIGN, {"revision": "1.0"}).content).select(add_line)

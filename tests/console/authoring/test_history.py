@@ -11,7 +11,7 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.console.authoring.samples import Signs
 from tests.console.authoring.samples import second as second
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, parse, read_text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -193,5 +193,5 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
 def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
     assert "Your edits go into draft 1.3. 1.2 stays live in Production." in text(by_ann.get(DESIGN))
-    assert "1.3 is not in force. It is a draft; 1.2 is the approved version." in text(browse(cora).get(DESIGN))
+    assert "1.3 is not in force. It is a draft; 1.2 is the approved version." in text(sign_in(cora).get(DESIGN))
     assert "1.2 is in force. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))

@@ -9,7 +9,7 @@ from model_bakery.utils import seq
 from registry.models import Integration, Person
 from tests import landscape
 from tests.console import browsing
-from tests.console.browsing import browse, markup
+from tests.console.browsing import markup, sign_in
 from tests.queries import QueryLimit
 
 
@@ -64,7 +64,7 @@ def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[st
 
 
 def test_only_an_architect_writes(integration, mallory):
-    client = browse(mallory)
+    client = sign_in(mallory)
     assert client.get("/integrations/new/").status_code == 403
     assert client.post("/integrations/new/", {"text": "x", "name": "X"}).status_code == 403
 

@@ -10,7 +10,7 @@ from pytest_django import Settings
 from console.authoring import presence
 from registry.models import Integration, Person, Review, Revision
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT
 from tests.queries import QueryLimit
 
@@ -80,7 +80,7 @@ def test_the_poll_tells_of_a_review(browser: Client, review: Review) -> None:
 
 def test_a_reader_is_not_told_who_edits(draft, ann, mallory):
     presence.arrive(draft, "overview", ann)
-    assert get_presence_text(poll_presence(browse(mallory), "overview")) == ""
+    assert get_presence_text(poll_presence(sign_in(mallory), "overview")) == ""
 
 
 def test_an_unknown_section_is_not_found(browser):

@@ -7,7 +7,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.design.skeletons import TEMPLATES
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, load_revision, load_root, parse, read_text, run_command, start
 from tests.registry.formats.importers import corpus
 
@@ -83,7 +83,7 @@ def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, k
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SAMPLES)
 def test_an_import_holds_only_what_its_file_states(catalog, ann, name):
-    client, content = browse(ann), corpus.read_sample(name)
+    client, content = sign_in(ann), corpus.read_sample(name)
     preview = client.post("/integrations/new/", {"file": SimpleUploadedFile(name, content.encode())})["Location"]
     answers = {"name": "A", "slug": SLUG, "own": "payment-service", "other": "order-service", "create": "1"}
     assert client.post(preview, answers).status_code == 302

@@ -9,7 +9,7 @@ from django.test import Client
 from registry.models import Integration, Person, Review, Revision
 from tests import landscape
 from tests.console import browsing
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import SCRIPT, parse, read_text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -174,7 +174,7 @@ def test_unknown_sections_and_integrations_are_not_found(browser: Client) -> Non
 
 
 def test_only_an_architect_writes(integration, mallory):
-    client = browse(mallory)
+    client = sign_in(mallory)
     assert client.get(YAML).status_code == 403
     assert client.post(YAML, {"text": "x", "name": "X"}).status_code == 403
 

@@ -12,7 +12,7 @@ from registry.formats.importers.record_files import read_house_rules
 from registry.models import CustomField, System
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import custom_fields
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, PlainForm
 
 
@@ -47,7 +47,7 @@ def test_a_value_has_one_spelling_and_an_ambiguous_one_is_refused(kind, typed, s
 def test_a_typed_value_reaches_the_document_lists_exports_and_the_api(draft, budget, ann):
     integrations.create(name="Payroll", slug="payroll", by=ann)
     type_budget(ann, "1 200")
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Yearly budget 1200" in text(browser.get("/integrations/orders-to-payments/design/"))
     filtered = text(browser.get("/integrations/?cf_budget=1200.0"))
     assert ("Orders to payments" in filtered, "Payroll" in filtered) == (True, False)
@@ -81,7 +81,7 @@ def test_a_sheet_fills_a_custom_field_by_its_name():
 
 
 def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog, ada):
-    browser, editor = browse(ada), "/systems/order-service/edit/"
+    browser, editor = sign_in(ada), "/systems/order-service/edit/"
     definition = {"name": "Tier", "slug": "tier", "subject": "system", "kind": "choice", "choices": "Gold\r\nSilver"}
     assert browser.post("/custom-fields/new/", definition).status_code == 302
     values = form(browser.get(editor))
@@ -96,7 +96,7 @@ def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog
 @pytest.mark.slow
 @pytest.mark.parametrize("is_required", [False, True])
 def test_a_system_keeps_a_choice_that_was_renamed(catalog, ada, is_required):
-    browser, editor = browse(ada), "/systems/order-service/edit/"
+    browser, editor = sign_in(ada), "/systems/order-service/edit/"
     tier = {"slug": "tier", "name": "Tier", "subject": "system", "kind": "choice", "is_required": is_required}
     field = custom_fields.save(**tier, choices=["gold", "silver"], by=ada)
     browser.post(editor, form(browser.get(editor)) | {"custom_fields.tier": "gold"})
@@ -122,10 +122,10 @@ def test_a_draft_keeps_a_choice_that_was_removed(draft, ada, ann):
     field = save_budget(choices=["small", "large"])
     type_budget(ann, "large")
     save_budget(choices=["small"])
-    browser = browse(ann)
+    browser = sign_in(ann)
     PlainForm(ann, "overview.custom_fields").save()
     PlainForm(ann, "overview").save({"overview.purpose": "Pays."})
     draft.refresh_from_db()
     assert (draft.record.overview.purpose, draft.record.overview.custom_values) == ("Pays.", {"budget": "large"})
-    assert "large: 1 integration" in text(browse(ada).get(f"/custom-fields/{field.pk}/"))
+    assert "large: 1 integration" in text(sign_in(ada).get(f"/custom-fields/{field.pk}/"))
     assert "Orders to payments" in text(browser.get("/integrations/?cf_budget=large"))

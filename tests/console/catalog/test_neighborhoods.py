@@ -5,7 +5,7 @@ from django.core.cache import cache
 
 from registry.models import Environment, System
 from tests.change_sets import steps
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.catalog.sample_records import create_call
 from tests.reporting import report_minutes
 
@@ -33,7 +33,7 @@ def approve_in_staging(approved, ann, sign, catalog):
     ("failed", "provider", "consumer"), [(0, "Works", "Works"), (100, "Calls to it fail", "Its own calls fail")]
 )
 def test_each_side_says_whether_it_works(approved, ann, failed, provider, consumer):
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Payment Service Not measured No SDK or telemetry" in text(browser.get(SYSTEM))
     report_minutes((200, failed, "closed"))
     assert f"Payment Service {provider} Used" in text(browser.get(SYSTEM))
@@ -46,7 +46,7 @@ def test_failures_in_production_are_not_those_of_a_provider_in_staging(approve_i
 
     approve_in_staging(replace_provider)
     report_minutes((200, 100, "closed"))
-    page = text(browse(ann).get("/systems/order-service/"))
+    page = text(sign_in(ann).get("/systems/order-service/"))
     assert "50 % failed bank Payments Only in Local and Staging" in page
     assert "Order Service uses Payment Service in Production Order Service uses bank in Local and Staging" in page
 
@@ -60,7 +60,7 @@ def test_a_failing_contract_is_not_blamed_on_the_provider_of_another(approved, b
 
     sign(steps.submit_alone(steps.edit(approved.slug, add_provider, ann), ann))
     report_minutes((200, 100, "closed"))
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "50 % failed bank Payments Not measured" in text(browser.get("/systems/order-service/"))
     assert "Calls to Payment Service fail." in text(browser.get("/landscape/"))
     assert "Load in Production Not stated." in text(browser.get("/systems/bank/"))
@@ -68,7 +68,7 @@ def test_a_failing_contract_is_not_blamed_on_the_provider_of_another(approved, b
 
 def test_a_record_does_not_disagree_with_its_older_version(approve_in_staging, ann):
     approve_in_staging(lambda document: document["contracts"][0].update(idempotency_header="Request-Key"))
-    page = text(browse(ann).get(SYSTEM))
+    page = text(sign_in(ann).get(SYSTEM))
     assert "Request-Key An older version in Production has Idempotency-Key" in page
     assert "disagree" not in page
 
@@ -88,7 +88,7 @@ def test_a_limit_is_named_and_keeps_what_fails(approved, ann, monkeypatch, limit
     report_minutes((200, 100, "closed"))
     monkeypatch.setattr("console.catalog.landscape_map.MAX_DRAWN_LINKS", 1)
     monkeypatch.setattr(f"console.catalog.{limit}", 1)
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = text(browser.get(url))
     assert sentence in page
     assert "Payment Service Calls fail" in page or "a minute 50 % failed" in page
@@ -100,7 +100,7 @@ def test_the_map_and_its_export_say_what_they_lack(approved, ann, monkeypatch, l
     create_call("app", "payment-service", ann)
     for name in ("MAX_DRAWN_LINKS", "MAX_AGREEMENTS"):
         monkeypatch.setattr(f"console.catalog.landscape_map.{name}", 1)
-    browser = browse(ann)
+    browser = sign_in(ann)
     export = browser.get("/landscape/mermaid/", query).text
     assert (export.count("-->"), "Incomplete" in export) == (2, False)
     cache.clear()

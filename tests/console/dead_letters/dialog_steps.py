@@ -5,7 +5,7 @@ from django.urls import reverse
 
 from registry.dead_letters.collection import collecting
 from registry.models import Environment
-from tests.console.browsing import browse, form
+from tests.console.browsing import form, sign_in
 from tests.console.dead_letters.team_source import DEAD, RETRY
 
 
@@ -19,12 +19,12 @@ def lead(paul, ops_on_call, valkey):
 
 
 def open_dialog(person, source, **query):
-    return browse(person).get(reverse("redrive-new", args=[source.pk], query=query))
+    return sign_in(person).get(reverse("redrive-new", args=[source.pk], query=query))
 
 
 def send(person, dialog, **fields):
     fields = form(dialog, "retry") | {"destination": [plan.topic for plan in dialog.context["plans"]]} | fields
-    return browse(person).post(dialog.wsgi_request.get_full_path(), fields | {"act": "send"})
+    return sign_in(person).post(dialog.wsgi_request.get_full_path(), fields | {"act": "send"})
 
 
 def add_letters(valkey, source, count, **headers):

@@ -16,12 +16,12 @@ from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, RedriveJob, Team
 from tests import landscape, letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 
 
 class Queue:
     def __init__(self, person):
-        self.person, self.browser = person, browse(person)
+        self.person, self.browser = person, sign_in(person)
         self.redis, self.topic = redis.Redis.from_url(settings.REDIS_URL), f"orders-{uuid.uuid4().hex}"
         self.redis.xgroup_create(self.topic, "shipping", mkstream=True)
         broker = letters.create_broker(Environment.objects.get(slug="production"), url=settings.REDIS_URL)

@@ -9,7 +9,7 @@ from registry.dead_letters import destinations
 from registry.dead_letters.collection import collecting, first_look
 from registry.models import DeadLetterSource, Membership
 from tests import background
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.dead_letters.team_source import DEAD, TOPIC
 from tests.console.dead_letters.team_source import broker as broker
 from tests.console.dead_letters.team_source import valkey as valkey
@@ -33,9 +33,9 @@ def test_an_error_stays_until_the_same_work_succeeds(source, oncall, order):
     assert "missing" in error
     DeadLetterSource.objects.update(place=DEAD)
     other_work()
-    assert [url for url in urls if error not in text(browse(oncall).get(url))] == []
+    assert [url for url in urls if error not in text(sign_in(oncall).get(url))] == []
     work()
-    assert [url for url in urls if error in text(browse(oncall).get(url))] == []
+    assert [url for url in urls if error in text(sign_in(oncall).get(url))] == []
 
 
 def test_a_source_that_is_no_longer_read_loses_that_error(source):
@@ -47,7 +47,7 @@ def test_a_source_that_is_no_longer_read_loses_that_error(source):
 @pytest.mark.parametrize(("mode", "is_shown"), [("consume", True), ("cursor", False)])
 def test_dialog_counts_what_still_waits_in_a_queue(source, oncall, mode, is_shown):
     DeadLetterSource.objects.update(mode=mode, depth=18_450)
-    dialog = text(browse(oncall).get(reverse("redrive-new", args=[source.pk])))
+    dialog = text(sign_in(oncall).get(reverse("redrive-new", args=[source.pk])))
     assert ("18,450 messages are not yet collected" in dialog) == is_shown
 
 
@@ -61,20 +61,20 @@ def test_a_slow_source_ends_its_turn_without_a_pause(source, valkey, monkeypatch
 
 def test_the_lead_has_a_task_until_there_is_a_destination(source, cora, paul):
     task = f"Set a destination for {DEAD}"
-    assert task in text(browse(cora).get("/"))
-    assert task not in text(browse(paul).get("/"))
+    assert task in text(sign_in(cora).get("/"))
+    assert task not in text(sign_in(paul).get("/"))
     destinations.add(source, topic=TOPIC, by=cora)
-    assert task not in text(browse(cora).get("/"))
+    assert task not in text(sign_in(cora).get("/"))
 
 
 def test_nobody_is_sent_back_to_the_person_who_asked(source, cora, paul, oncall):
     url = reverse("redrive-new", args=[source.pk])
-    assert f"Leads who can do that: {cora.name}" in text(browse(oncall).get(url))
-    assert browse(cora).get(url)["Location"] == reverse("source-destinations", args=[source.pk])
-    assert browse(cora).post(url, {"act": "send"}).status_code == 403
-    assert browse(paul).get(url).status_code == 403
+    assert f"Leads who can do that: {cora.name}" in text(sign_in(oncall).get(url))
+    assert sign_in(cora).get(url)["Location"] == reverse("source-destinations", args=[source.pk])
+    assert sign_in(cora).post(url, {"act": "send"}).status_code == 403
+    assert sign_in(paul).get(url).status_code == 403
     destinations.add(source, topic=TOPIC, by=cora)
-    assert browse(cora).get(url).status_code == 302
+    assert sign_in(cora).get(url).status_code == 302
     destinations.add(source, topic="refunds", by=cora)
-    refusal = browse(cora).get(url)
+    refusal = sign_in(cora).get(url)
     assert refusal.status_code == 403 and "If one of them asked you for help" in text(refusal)

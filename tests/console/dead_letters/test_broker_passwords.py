@@ -7,7 +7,7 @@ from django.urls import reverse
 from registry.dead_letters.connecting import broker_logins, connections
 from registry.models import Broker, Event
 from registry.support.errors import Invalid
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 
 PASSWORD = " p@ss:wörd/#% "
 
@@ -16,12 +16,12 @@ PASSWORD = " p@ss:wörd/#% "
 def broker(catalog, ada):
     fields = {"slug": "main", "kind": "rabbitmq", "url": "amqps://rabbit.example/shop", "username": "registry"}
     environment = catalog.environments["production"]
-    browse(ada).post(reverse("broker-new"), fields | {"password": PASSWORD, "environment": environment.pk})
+    sign_in(ada).post(reverse("broker-new"), fields | {"password": PASSWORD, "environment": environment.pk})
     return Broker.objects.get()
 
 
 def change(broker, by, **fields):
-    browser, url = browse(by), reverse("broker-edit", args=[broker.pk])
+    browser, url = sign_in(by), reverse("broker-edit", args=[broker.pk])
     page = browser.post(url, form(browser.get(url)) | fields, follow=True)
     broker.refresh_from_db()
     return page

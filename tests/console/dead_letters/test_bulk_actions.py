@@ -9,7 +9,7 @@ from django.urls import reverse
 from registry.dead_letters import bulk_actions
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.letters import set_second_person_limit
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
@@ -22,7 +22,7 @@ def source(approved: Integration, ops: Person) -> DeadLetterSource:
 
 @pytest.fixture
 def client(oncall: Person) -> Client:
-    return browse(oncall)
+    return sign_in(oncall)
 
 
 def build_url(source: DeadLetterSource, **query: Any) -> str:
@@ -90,6 +90,6 @@ def test_invalid_or_unauthorized_bulk_action_changes_nothing(
     assert client.get(build_url(source, since="yesterday"))["Location"].endswith("?since=yesterday")
     for odd in ({}, {"count": "x", "newest": "\x00"}, {"count": "9" * 40, "newest": "-1", "last": "9" * 40}):
         assert client.post(build_url(source), {"why": "x", **odd}).status_code == 409
-    other = browse(mia)
+    other = sign_in(mia)
     assert other.get(build_url(source)).status_code == other.post(build_url(source), {"why": "x"}).status_code == 403
     assert source.letters.get().state == "open"

@@ -8,7 +8,7 @@ from django.urls import reverse
 from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetterSource, Environment, Integration, Person
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.failure_headers import samples
 from tests.states import shared_fixture
 
@@ -35,7 +35,7 @@ def source(approved: Integration, ops: Person) -> DeadLetterSource:
 
 
 def get_letter_page(source: DeadLetterSource, by: Person, headers: Any, **fields: Any) -> Any:
-    return browse(by).get(reverse("letter", args=[letters.create_letter(source, headers=headers, **fields).pk]))
+    return sign_in(by).get(reverse("letter", args=[letters.create_letter(source, headers=headers, **fields).pk]))
 
 
 def test_letter_page_shows_consumer_origin_and_header_source(source: DeadLetterSource, ann: Person) -> None:

@@ -13,7 +13,7 @@ from registry.dead_letters.collection import refreshing
 from registry.models import DeadLetterSource, Environment
 from registry.models.dead_letters.sources import CONVENTIONS
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.slow
@@ -38,7 +38,7 @@ def collect_message(source):
 
 
 def is_published(source, person):
-    browser = browse(person)
+    browser = sign_in(person)
     urls = (reverse("dead-letters"), reverse("source", args=[source.pk]), f"{API}/{source.pk}", "/trail/")
     return any(PRIVATE in browser.get(url, follow=True).text for url in urls)
 
@@ -46,7 +46,7 @@ def is_published(source, person):
 @pytest.mark.parametrize("name", ["data.customer", "customer", "x-customer"])
 def test_no_setting_publishes_a_value(source, ada, cora, mallory, name):
     collect_message(source)
-    browser = browse(ada)
+    browser = sign_in(ada)
     for setting, field in SourceSettingsEntry.model_fields.items():
         if field.default == "":
             browser.patch(f"{API}/{source.pk}", {setting: name}, JSON)
@@ -62,7 +62,7 @@ def test_no_setting_publishes_a_value(source, ada, cora, mallory, name):
 
 @pytest.mark.parametrize("convention", CONVENTIONS)
 def test_the_console_the_api_and_files_refuse_alike(source, ada, convention):
-    browser, change = browse(ada), {convention: "data.customer"}
+    browser, change = sign_in(ada), {convention: "data.customer"}
     stored = browser.get(f"{API}/{source.pk}").json()
     entry = {name: stored[name] for name in SourceSettingsEntry.model_fields} | change
     page = browser.post(reverse("source-conventions", args=[source.pk]), change)
@@ -80,8 +80,8 @@ def test_the_console_the_api_and_files_refuse_alike(source, ada, convention):
 
 def test_removing_a_mask_does_not_publish_what_a_convention_reads(source, ada, cora, mallory):
     url = f"{API}/{source.pk}"
-    assert browse(cora).patch(url, {"masked": ["customer"], "error_message_header": "data"}, JSON).status_code == 200
-    response = browse(ada).patch(url, {"masked": []}, JSON)
+    assert sign_in(cora).patch(url, {"masked": ["customer"], "error_message_header": "data"}, JSON).status_code == 200
+    response = sign_in(ada).patch(url, {"masked": []}, JSON)
     collect_message(source)
     assert not is_published(source, mallory)
     assert response.status_code == 403
@@ -90,7 +90,7 @@ def test_removing_a_mask_does_not_publish_what_a_convention_reads(source, ada, c
 def test_an_administrator_keeps_and_clears_conventions(source, ada, cora, mallory):
     sources.change_conventions(source, error_class_header="customer", origin_header="customer", by=cora)
     collect_message(source)
-    browser, url = browse(ada), f"{API}/{source.pk}"
+    browser, url = sign_in(ada), f"{API}/{source.pk}"
     assert browser.patch(url, {"retention_days": 5, "masked": ["email", "phone"]}, JSON).status_code == 200
     assert browser.patch(url, {"error_class_header": "", "origin_header": ""}, JSON).status_code == 200
     refreshing.refresh_all()
@@ -98,4 +98,6 @@ def test_an_administrator_keeps_and_clears_conventions(source, ada, cora, mallor
 
 
 def test_the_form_says_who_sees_the_values(source, cora):
-    assert "Everyone who can see this source" in text(browse(cora).get(reverse("source-conventions", args=[source.pk])))
+    assert "Everyone who can see this source" in text(
+        sign_in(cora).get(reverse("source-conventions", args=[source.pk]))
+    )

@@ -19,7 +19,7 @@ from registry.dead_letters.redrives import messages
 from registry.models import DeadLetterSource, Environment
 from registry.models.dead_letters.sources import FAILURE_CONVENTIONS
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -47,7 +47,7 @@ def build_message(number: int, topic: str = "orders.events") -> BrokerMessage:
 
 
 def post(source, by, **fields):
-    client, url = browse(by), reverse("source-conventions", args=[source.pk])
+    client, url = sign_in(by), reverse("source-conventions", args=[source.pk])
     return client.post(url, form(client.get(url), "conventions") | fields, follow=True)
 
 
@@ -65,7 +65,7 @@ def test_the_preview_is_masked_and_saves_nothing(source, cora):
     assert "x-host matches nothing in the latest 2 stored messages." in page
     assert "ID order-1" in text(post(source, cora, **CONVENTIONS, preview="1"))
     assert DeadLetterSource.objects.get().id_header == ""
-    client = browse(cora)
+    client = sign_in(cora)
     with QueryLimit(15):
         client.get(reverse("source-conventions", args=[source.pk]))
 
@@ -80,7 +80,7 @@ def test_a_convention_cannot_show_a_masked_field(source, cora):
 
 
 def test_only_those_who_keep_the_source_see_the_form(source, mallory):
-    assert browse(mallory).get(reverse("source-conventions", args=[source.pk])).status_code == 403
+    assert sign_in(mallory).get(reverse("source-conventions", args=[source.pk])).status_code == 403
 
 
 @pytest.mark.slow
@@ -97,7 +97,7 @@ def test_stored_and_new_messages_are_read_by_the_conventions(source, cora):
     ]
     assert stored[0].group == stored[1].group != stored[2].group
     assert (stored[0].message, stored[0].group.location) == (f"No account for {HIDDEN}", "shop.Bill.run")
-    page = text(browse(cora).get(reverse("letter", args=[stored[0].pk])))
+    page = text(sign_in(cora).get(reverse("letter", args=[stored[0].pk])))
     assert "Reported by the source's header mapping" in page
     assert "ann@example.com" not in page
 
@@ -135,7 +135,7 @@ def test_causes_without_a_class_have_their_error_as_title_and_name_the_consumer(
     common = (("reason_poisoned", "context deadline exceeded"), ("_watermill_message_uuid", "w-1"))
     handlers = ("tickets", "payouts")
     letters.collect(source, *(BrokerMessage(name, b"{}", (*common, ("handler_poisoned", name))) for name in handlers))
-    client = browse(cora)
+    client = sign_in(cora)
     page = text(client.get(reverse("source", args=[source.pk])))
     assert all(f"context deadline exceeded In {name}" in page for name in handlers)
     [letter] = client.get(reverse("source", args=[source.pk]), {"consumer": "payouts"}).context["page"].rows
@@ -167,7 +167,7 @@ def test_a_cleared_convention_leaves_no_value_in_a_cause(source, cora, mallory):
     post(source, cora, error_class_header="Message.topic")
     source.refresh_from_db()
     letters.collect(source, build_message(1, topic="Walnut"))
-    client, url = browse(mallory), reverse("cause", args=[source.pk, source.letters.get().group_id])
+    client, url = sign_in(mallory), reverse("cause", args=[source.pk, source.letters.get().group_id])
     assert "Walnut" in text(client.get(url))
     post(source, cora, error_class_header="")
     refreshing.refresh_all()

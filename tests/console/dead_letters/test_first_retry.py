@@ -7,7 +7,7 @@ from django.urls import reverse
 from registry.dead_letters import destinations
 from registry.models import Broker, DeadLetterSource, Environment
 from tests import background
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.dead_letters.dialog_steps import add_letters, open_dialog, send
 from tests.console.dead_letters.dialog_steps import lead as lead
 from tests.console.dead_letters.team_source import RETRY, TOPIC
@@ -30,11 +30,11 @@ def letter(source, valkey):
 def follow(person, page, label):
     links = BeautifulSoup(page.content, "html.parser").select("main a")
     [url] = [str(link["href"]) for link in links if " ".join(link.get_text().split()) == label]
-    return browse(person).get(url.partition("#")[0])
+    return sign_in(person).get(url.partition("#")[0])
 
 
 def submit(person, page, name, **fields):
-    return browse(person).post(page.wsgi_request.get_full_path(), form(page, name) | fields, follow=True)
+    return sign_in(person).post(page.wsgi_request.get_full_path(), form(page, name) | fields, follow=True)
 
 
 def test_setting_a_destination_returns_to_the_same_messages(source, letter, valkey, lead):
@@ -67,7 +67,7 @@ def test_a_misspelled_destination_is_replaced_on_the_way(source, letter, lead):
 
 @pytest.mark.parametrize("topic", [TOPIC, "misspelled"], ids=["known", "misspelled"])
 def test_saving_a_destination_warns_if_the_broker_lacks_it(source, lead, topic):
-    page = submit(lead, browse(lead).get(f"/dead-letters/{source.pk}/destinations/"), "add", topic=topic)
+    page = submit(lead, sign_in(lead).get(f"/dead-letters/{source.pk}/destinations/"), "add", topic=topic)
     assert (f"The broker doesn't have {topic}." in text(page)) == (topic == "misspelled")
 
 
@@ -91,19 +91,19 @@ def test_a_broker_that_is_switched_off_or_does_not_answer_links_its_settings(sou
 @pytest.mark.parametrize("target", ["https://example.com/dead-letters/", "nowhere", ""])
 def test_a_way_back_that_leads_elsewhere_is_ignored(source, lead, target):
     url = reverse("source-destinations", args=[source.pk])
-    assert "Back to the redrive" not in text(browse(lead).get(url, {"next": target}))
-    assert browse(lead).post(f"{url}?next={target}", {"topic": TOPIC})["Location"] == url
+    assert "Back to the redrive" not in text(sign_in(lead).get(url, {"next": target}))
+    assert sign_in(lead).post(f"{url}?next={target}", {"topic": TOPIC})["Location"] == url
 
 
 def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, letter, lead, ops_on_call):
     letter_url, source_url = reverse("letter", args=[letter.pk]), reverse("source", args=[source.pk])
     for url in (source_url, reverse("cause", args=[source.pk, letter.group_id]), letter_url):
-        assert "to name yours under Header mapping" in text(browse(ops_on_call).get(url))
-        assert "for the error and the origin under Header mapping" in text(browse(lead).get(url))
-    page = follow(lead, browse(lead).get(letter_url), "Header mapping")
+        assert "to name yours under Header mapping" in text(sign_in(ops_on_call).get(url))
+        assert "for the error and the origin under Header mapping" in text(sign_in(lead).get(url))
+    page = follow(lead, sign_in(lead).get(letter_url), "Header mapping")
     saved = submit(lead, page, "conventions", error_message_header="acme-error", origin_header="acme-from")
     assert "Mailbox full" in text(follow(lead, saved, "Back to the queue"))
-    assert "Unknown cause" not in text(browse(lead).get(letter_url))
+    assert "Unknown cause" not in text(sign_in(lead).get(letter_url))
     letter.refresh_from_db()
     assert f"2 to {TOPIC}" in text(open_dialog(lead, source, group=letter.group_id))
 
@@ -115,4 +115,4 @@ def test_sent_messages_say_what_they_wait_for(source, lead):
         reverse("source", args=[source.pk], query={"state": "retrying"}),
         reverse("letter", args=[source.letters.earliest("pk").pk]),
     ):
-        assert "has taken it, and it hasn't come back for at least 10 minutes" in text(browse(lead).get(url))
+        assert "has taken it, and it hasn't come back for at least 10 minutes" in text(sign_in(lead).get(url))

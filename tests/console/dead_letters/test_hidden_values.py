@@ -27,7 +27,7 @@ from registry.models import (
 )
 from registry.services.accounts import tokens
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.letters import collect
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
@@ -109,7 +109,7 @@ def build_url(place: str, job: RedriveJob) -> str:
 @pytest.mark.slow
 @pytest.mark.parametrize("place", PLACES)
 def test_masked_values_appear_on_no_page_or_export(place: str, job: RedriveJob, oncall: Person) -> None:
-    client = browse(oncall)
+    client = sign_in(oncall)
     if place.startswith("api"):
         _, secret = tokens.issue_personal(name="laptop", person=oncall, by=oncall)
         client = Client(headers={"authorization": f"Bearer {secret}"})
@@ -123,7 +123,7 @@ def test_masked_values_appear_on_no_page_or_export(place: str, job: RedriveJob, 
 
 @pytest.mark.slow
 def test_masked_values_are_not_searchable(job: RedriveJob, oncall: Person) -> None:
-    client = browse(oncall)
+    client = sign_in(oncall)
     for name, value in (("q", "has no card"), ("q", KEY), ("ordering_key", KEY)):
         assert "No messages" in text(
             client.get(reverse("source", args=[job.source_id], query={name: value, "state": "all"}))

@@ -23,7 +23,7 @@ from registry.models import (
     RedriveJob,
 )
 from tests import letters
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
@@ -148,7 +148,7 @@ def test_dead_letter_pages_contain_no_raw_control_characters(
     page: str, hostile_letter: DeadLetter, job: RedriveJob, oncall: Person, paul: Person
 ) -> None:
     reader = paul if page == "source-settings" else oncall
-    response = browse(reader).get(build_url(page, hostile_letter, job))
+    response = sign_in(reader).get(build_url(page, hostile_letter, job))
     assert response.status_code == 200
     html = response.content.decode()
     # Form fields contain the original characters, and a note beside the field names them.

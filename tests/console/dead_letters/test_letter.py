@@ -12,7 +12,7 @@ from registry.dead_letters.content.masking import HIDDEN
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
-from tests.console.browsing import browse, markup, text
+from tests.console.browsing import markup, sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -36,7 +36,7 @@ def letter(source: DeadLetterSource) -> DeadLetter:
 
 
 def get_letter_page(letter: DeadLetter, by: Person) -> Any:
-    return browse(by).get(reverse("letter", args=[letter.pk]))
+    return sign_in(by).get(reverse("letter", args=[letter.pk]))
 
 
 def edit_letter(letter: DeadLetter, by: Person, **overrides: Any) -> Any:
@@ -49,7 +49,7 @@ def edit_letter(letter: DeadLetter, by: Person, **overrides: Any) -> Any:
 
 def test_edit_shows_author_time_reason_and_changes(letter: DeadLetter, oncall: Person, ann: Person) -> None:
     edit_letter(letter, oncall)
-    client = browse(ann)
+    client = sign_in(ann)
     with QueryLimit(20):
         response = client.get(reverse("letter", args=[letter.pk]))
     page_text = text(response)
@@ -73,7 +73,7 @@ def test_changed_masked_value_is_reported_without_the_value(letter: DeadLetter, 
 def test_only_the_newest_edits_are_compared(letter: DeadLetter, oncall: Person) -> None:
     for place in range(7):
         edit_letter(letter, oncall, headers=[("tenant", str(place))])
-    client = browse(oncall)
+    client = sign_in(oncall)
     with QueryLimit(20):
         page_text = text(client.get(reverse("letter", args=[letter.pk])))
     assert page_text.count("Changed: Header tenant") == 3
@@ -109,7 +109,7 @@ def build_form_data(page: Any, **more: Any) -> dict[str, Any]:
 def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     DeadLetterSource.objects.update(masked=[])
     headers = [("tenant", " a\nb\r\rc\u202e "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
-    client = browse(oncall)
+    client = sign_in(oncall)
     for body in (b"\n\none\rtwo\r\nthree\xe2\x80\xae", b'{"a":1.10,\r\n"a b":"\\u0007"}', b"\x00", b"\xff\xfe", b""):
         letter = letters.create_letter(source, body=body, headers=headers)
         address = reverse("letter-edit", args=[letter.pk])
@@ -123,7 +123,7 @@ def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Per
 
 def test_second_edit_starts_from_the_latest_edit(letter: DeadLetter, oncall: Person) -> None:
     first = edit_letter(letter, oncall, headers=[("tenant", "green"), ("email", "other@example.com")])
-    client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
     assert "This form starts from the edit by Otto Oncall" in text(page)
     assert '"total": 8396' in page.context["body"]
@@ -139,7 +139,7 @@ def test_second_edit_starts_from_the_latest_edit(letter: DeadLetter, oncall: Per
 
 def test_edit_can_start_from_the_original_message(letter: DeadLetter, oncall: Person) -> None:
     edit_letter(letter, oncall)
-    client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address, {"from": "original"})
     assert "This form starts from the original message." in text(page)
     assert '"total": "83,96"' in page.context["body"]
@@ -150,7 +150,7 @@ def test_edit_can_start_from_the_original_message(letter: DeadLetter, oncall: Pe
 
 def test_concurrent_edit_shows_a_conflict_and_loses_nothing(letter: DeadLetter, oncall: Person, ops: Person) -> None:
     ops.groups.add(landscape.get_group("on-call"))
-    client, address = browse(ops), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(ops), reverse("letter-edit", args=[letter.pk])
     edit_page = client.get(address)
     edit_letter(letter, oncall)
     form_data = build_form_data(
@@ -173,7 +173,7 @@ def test_concurrent_edit_shows_a_conflict_and_loses_nothing(letter: DeadLetter, 
 
 
 def test_edit_with_unknown_base_or_archived_letter_is_refused(letter: DeadLetter, oncall: Person) -> None:
-    client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     assert client.get(address, {"from": "7"}).status_code == 409
     assert client.post(address, build_form_data(client.get(address), base="x", seen="9" * 40)).status_code == 409
     ledger.move(letter, DeadLetter.State.ARCHIVED)
@@ -181,7 +181,7 @@ def test_edit_with_unknown_base_or_archived_letter_is_refused(letter: DeadLetter
 
 
 def test_headers_are_added_and_left_out(letter: DeadLetter, oncall: Person) -> None:
-    client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
     header_fields = {
         "name": ["tenant", "gone", "email", "shop", ""],
@@ -201,7 +201,7 @@ def test_invisible_characters_are_named_beside_their_field(source: DeadLetterSou
     letter = letters.create_letter(
         source, body=b"one\ntwo \xe2\x80\xae\x07\nthree\xe2\x80\xae", headers=[("x\u200b", "a\x1b")]
     )
-    page_text = text(browse(oncall).get(reverse("letter-edit", args=[letter.pk])))
+    page_text = text(sign_in(oncall).get(reverse("letter-edit", args=[letter.pk])))
     assert "Contains U+202E (right-to-left override) at lines 2, 3, U+0007 (control) at line 2" in page_text
     assert "Contains U+200B (zero width space) at character 2" in page_text
     assert "Contains U+001B (control) at character 2" in page_text
@@ -213,7 +213,7 @@ def test_binary_body_is_read_only_but_headers_are_editable(
 ) -> None:
     DeadLetterSource.objects.update(masked=[])
     letter = letters.create_letter(source, body=body, headers=[("tenant", "nl")])
-    client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
     assert "It is not text, so it can't be edited. You can edit the headers." in text(page)
     assert '<textarea class="code"' not in page.content.decode()
@@ -226,16 +226,18 @@ def test_binary_body_is_read_only_but_headers_are_editable(
 def test_lone_surrogates_cause_no_error(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.create_letter(source, headers=[("half", "\ud800"), ("\udfff", "x")])
     for name in ("letter", "letter-edit"):
-        page = browse(oncall).get(reverse(name, args=[letter.pk]))
+        page = sign_in(oncall).get(reverse(name, args=[letter.pk]))
         assert page.status_code == 200
-    assert 'title="half a character">U+D800' in browse(oncall).get(reverse("letter", args=[letter.pk])).content.decode()
+    assert (
+        'title="half a character">U+D800' in sign_in(oncall).get(reverse("letter", args=[letter.pk])).content.decode()
+    )
 
 
 # --- what is hidden ------------------------------------------------------------------------------------------------
 
 
 def test_download_requires_a_reason_and_is_logged(letter: DeadLetter, oncall: Person) -> None:
-    client, address = browse(oncall), reverse("letter", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
     assert "Download with hidden values" in text(client.get(address))
     rejected = client.post(address, {"act": "download", "why": " "})
     assert (rejected.status_code, SECRET in rejected.content.decode()) == (400, False)
@@ -257,7 +259,7 @@ def test_download_and_reveal_fail_if_logging_fails(letter: DeadLetter, oncall: P
     with database.as_owner() as cursor:
         cursor.execute("SET CONSTRAINTS ALL IMMEDIATE")
         cursor.execute("ALTER TABLE registry_event ADD CONSTRAINT full_up CHECK (kind NOT LIKE 'letter.%') NOT VALID")
-    client = browse(oncall)
+    client = sign_in(oncall)
     client.raise_request_exception = False
     for form_data in ({"act": "download", "why": "x"}, {"act": "reveal", "path": "body/email", "why": "x"}):
         response = client.post(reverse("letter", args=[letter.pk]), form_data)
@@ -265,7 +267,7 @@ def test_download_and_reveal_fail_if_logging_fails(letter: DeadLetter, oncall: P
 
 
 def test_masked_content_needs_reveal_permission_to_download(letter: DeadLetter, oncall: Person, ann: Person) -> None:
-    client, address = browse(ann), reverse("letter", args=[letter.pk])
+    client, address = sign_in(ann), reverse("letter", args=[letter.pk])
     page_text = text(client.get(address))
     assert "only people on call can" in page_text
     assert "Download the bytes" not in page_text
@@ -276,7 +278,7 @@ def test_masked_content_needs_reveal_permission_to_download(letter: DeadLetter, 
     raw = reverse("letter-raw", args=[letter.pk])
     assert "Ask the person on call." in text(client.get(raw))
     assert client.get(raw).status_code == 403
-    assert "Download it from its page, with a reason." in text(browse(oncall).get(raw))
+    assert "Download it from its page, with a reason." in text(sign_in(oncall).get(raw))
     assert not Event.objects.filter(kind__in=["letter.downloaded", "letter.revealed"]).exists()
 
 
@@ -287,7 +289,7 @@ ODD_NAMES = ("a.b", "a/b", "~1", "", " two  spaces ", "line\r\nend", "\u202ename
 @pytest.mark.parametrize("name", ODD_NAMES)
 def test_masked_value_is_revealed_under_unusual_key_names(source: DeadLetterSource, oncall: Person, name: str) -> None:
     letter = letters.create_letter(source, body=json.dumps({name: [{name: {"email": f"\u202e{SECRET}"}}]}).encode())
-    client, address = browse(oncall), reverse("letter", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
     [(path, _)] = client.get(address).context["hidden"]
     # Browsers send their own line endings.
     response = client.post(address, {"act": "reveal", "path": path.replace("\r\n", "\n"), "why": "A customer asks"})
@@ -304,7 +306,7 @@ def test_masked_value_is_revealed_under_unusual_key_names(source: DeadLetterSour
 @pytest.mark.parametrize("value", [SECRET, SECRET.encode(), {"x": SECRET}])
 def test_a_hidden_header_is_revealed(source: DeadLetterSource, oncall: Person, value: Any) -> None:
     letter = letters.create_letter(source, headers=[("Email", value)])
-    client, address = browse(oncall), reverse("letter", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
     assert SECRET not in client.get(address).content.decode()
     response = client.post(address, {"act": "reveal", "path": "headers/Email", "why": "A customer asks"})
     assert SECRET in response.context["revealed"]
@@ -315,7 +317,7 @@ def test_a_hidden_header_is_revealed(source: DeadLetterSource, oncall: Person, v
 def test_revealing_an_unmasked_path_is_refused(letter: DeadLetter, oncall: Person) -> None:
     for path in ("body", "body/total", "headers/tenant", "body/email/x", "", "headers/", "x" * 10_000, "\x00"):
         form_data = {"act": "reveal", "path": path, "why": "Curious"}
-        response = browse(oncall).post(reverse("letter", args=[letter.pk]), form_data)
+        response = sign_in(oncall).post(reverse("letter", args=[letter.pk]), form_data)
         assert (response.status_code, "Nothing is hidden there." in text(response)) == (409, True), path
     assert not Event.objects.filter(kind="letter.revealed").exists()
 

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
-from tests.console.browsing import browse, markup, text
+from tests.console.browsing import markup, sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.usefixtures("ann_in_team")
 
 @pytest.fixture
 def by_ann(ann: Person) -> Client:
-    return browse(ann)
+    return sign_in(ann)
 
 
 @shared_fixture
@@ -134,7 +134,7 @@ def test_filter_menus_offer_existing_values(
 
 
 def test_redrive_plan_lists_its_filters(source: DeadLetterSource, matching_letter: DeadLetter, oncall: Person) -> None:
-    client, address = browse(oncall), reverse("redrive-new", args=[source.pk])
+    client, address = sign_in(oncall), reverse("redrive-new", args=[source.pk])
     page = client.get(address, {"fact": "tenant=nl", "assignee": "ann", "q": "bank"})
     assert page.context["plan"].total == 1
     assert page.context["chosen"] == ["Error, ID or key: bank", "Assigned: ann", "tenant: nl"]
@@ -159,7 +159,7 @@ def test_row_checkboxes_work_without_javascript_but_select_all_is_hidden(
     source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, oncall: Person
 ) -> None:
     address = reverse("source", args=[source.pk])
-    page = markup(browse(oncall).get(address))
+    page = markup(sign_in(oncall).get(address))
     assert page.count('<td class="choose"><input type="checkbox" name="letter"') == 2
     # Hidden until the script that handles it is loaded.
     assert '<input type="checkbox" aria-label="Select all on this page" data-page hidden>' in page

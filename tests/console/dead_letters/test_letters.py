@@ -19,7 +19,7 @@ from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environment, Event, Integration, Person
 from registry.services.authoring import integrations
 from tests import letters
-from tests.console.browsing import browse, form, markup, text
+from tests.console.browsing import form, markup, sign_in, text
 from tests.letters import count_imbalance
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
@@ -32,7 +32,7 @@ HOSTILE = '{"note": "<script>alert(1)</script> \u202egnp.exe", "email": "cora@ex
 
 @pytest.fixture
 def by_ann(ann: Person) -> Client:
-    return browse(ann)
+    return sign_in(ann)
 
 
 @shared_fixture
@@ -126,7 +126,7 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
 def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall: Person) -> None:
     parked = letters.create_letter(source, error_class="ValueError")
     ledger.move(parked, State.PARKED, by=oncall)
-    client, address = browse(oncall), reverse("source", args=[source.pk])
+    client, address = sign_in(oncall), reverse("source", args=[source.pk])
     assert "ValueError No message waits for a redrive. 0 1" in text(client.get(address))
     assert "Redrive these" not in text(client.get(address))
     letters.create_letter(source, error_class="ValueError")
@@ -150,7 +150,7 @@ def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> 
     problem = "total is missing"
     edited, other = (letters.create_letter(source, body=b'{"order": 1}', schema_problem=problem) for _ in range(2))
     edits.edit(edited, body='{"order": 2}', headers=[], reason="Wrong total", by=oncall)
-    client = browse(oncall)
+    client = sign_in(oncall)
     page = text(client.get(reverse("source", args=[source.pk])))
     assert (page.count("Edited"), page.count("Schema validation failed")) == (1, 1)
     page = text(client.get(reverse("letter", args=[edited.pk])))
@@ -162,7 +162,7 @@ def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> 
 def test_mostly_text_body_is_shown_as_text(source: DeadLetterSource, oncall: Person) -> None:
     body = b'{"name": "Caf\xe9 de Paris, and what follows of it"'
     letter = letters.create_letter(source, body=body)
-    client, address = browse(oncall), reverse("letter", args=[letter.pk])
+    client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
     assert "The whole body is hidden: its fields can't be read" in text(client.get(address))
     page_text = text(client.post(address, {"act": "reveal", "path": "body", "why": "A customer asks"}))
     assert "Caf" in page_text
@@ -175,7 +175,7 @@ def test_mostly_text_body_is_shown_as_text(source: DeadLetterSource, oncall: Per
 
 def test_enter_key_in_a_field_triggers_no_action(source: DeadLetterSource, oncall: Person) -> None:
     """Browsers activate a form's first button when Enter is pressed."""
-    client, letter = browse(oncall), letters.create_letter(source)
+    client, letter = sign_in(oncall), letters.create_letter(source)
     for address in (reverse("source", args=[source.pk]), reverse("letter", args=[letter.pk])):
         page = client.get(address).content.decode()
         [action_form] = [markup for markup in page.split("<form ")[1:] if 'id="why"' in markup]
@@ -222,7 +222,7 @@ def test_invalid_filter_causes_no_server_error(
 
 @pytest.mark.slow
 def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSource, oncall: Person) -> None:
-    client, dead_letters = browse(oncall), [letters.create_letter(source) for _ in range(3)]
+    client, dead_letters = sign_in(oncall), [letters.create_letter(source) for _ in range(3)]
     for action, state in (("park", "parked"), ("reopen", "open"), ("archive", "archived")):
         post_action(client, source, action, *dead_letters[:2])
         assert [letter.state for letter in source.letters.order_by("pk")] == [state, state, "open"]
@@ -240,7 +240,7 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
 
 
 def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
-    client, letter = browse(oncall), letters.create_letter(source)
+    client, letter = sign_in(oncall), letters.create_letter(source)
     address = reverse("source", args=[source.pk])
     unmarked = client.post(address, {"act": "park", "why": "Sold out"})
     assert (unmarked.status_code, "No messages selected." in text(unmarked)) == (400, True)
@@ -259,14 +259,14 @@ def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterS
 
 def test_chosen_letters_go_to_the_plan(source: DeadLetterSource, oncall: Person) -> None:
     dead_letters = [letters.create_letter(source) for _ in range(2)]
-    assert post_action(browse(oncall), source, "redrive", *dead_letters)["Location"] == (
+    assert post_action(sign_in(oncall), source, "redrive", *dead_letters)["Location"] == (
         f"/dead-letters/{source.pk}/redrive/?letters={dead_letters[0].pk}%2C{dead_letters[1].pk}"
     )
 
 
 @pytest.mark.slow
 def test_team_member_reads_letters_but_cannot_act(source: DeadLetterSource, mia: Person) -> None:
-    client, letter = browse(mia), letters.create_letter(source, body=HOSTILE)
+    client, letter = sign_in(mia), letters.create_letter(source, body=HOSTILE)
     for name, key in (("source", source.pk), ("letter", letter.pk)):
         assert client.get(reverse(name, args=[key])).status_code == 200
     assert post_action(client, source, "archive", letter).status_code == 403
@@ -288,7 +288,7 @@ def test_letter_content_is_escaped(source: DeadLetterSource, by_ann: Client) -> 
 
 
 def test_reveal_requires_a_reason_and_is_logged(source: DeadLetterSource, oncall: Person) -> None:
-    client, letter = browse(oncall), letters.create_letter(source, body=HOSTILE)
+    client, letter = sign_in(oncall), letters.create_letter(source, body=HOSTILE)
     address = reverse("letter", args=[letter.pk])
     assert "cora@example.com" not in text(client.get(address))
     response = client.post(address, {"act": "reveal", "path": "body/email", "why": ""})
@@ -310,7 +310,7 @@ def test_raw_body_downloads_as_an_attachment(approved: Integration, ops: Person,
 
 
 def test_notes_and_settled_uncertainty_are_recorded(source: DeadLetterSource, oncall: Person) -> None:
-    client, letter = browse(oncall), letters.create_letter(source)
+    client, letter = sign_in(oncall), letters.create_letter(source)
     address = reverse("letter", args=[letter.pk])
     client.post(address, {"act": "note", "text": "Asked the provider"})
     assert "Otto Oncall just now Asked the provider" in text(client.get(address))
@@ -323,7 +323,7 @@ def test_notes_and_settled_uncertainty_are_recorded(source: DeadLetterSource, on
 
 
 def test_letter_is_editable_except_for_locked_headers(source: DeadLetterSource, oncall: Person) -> None:
-    client = browse(oncall)
+    client = sign_in(oncall)
     letter = letters.create_letter(
         source, body=b'{"total": "83,96"}', headers=[("traceparent", "00-1"), ("x-tenant", "nl")]
     )
@@ -417,4 +417,4 @@ def test_large_counts_say_that_they_are_cut(
     monkeypatch.setattr("console.dead_letters.queue_matches.MAX_COUNTED", 3)
     for state in ("open", "open", "open", "parked"):
         letters.create_letter(source, state=state)
-    assert "More than 3 open" in text(browse(ann).get(reverse("source", args=[source.pk])))
+    assert "More than 3 open" in text(sign_in(ann).get(reverse("source", args=[source.pk])))

@@ -8,7 +8,7 @@ import pytest
 from django.urls import reverse
 
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 
 SECRET = "ann@example.com"
 CUSTOMER = json.dumps({"customer": {"email": SECRET}})
@@ -49,7 +49,7 @@ def save_masks(browser, source, *names):
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", MESSAGES)
 def test_a_mask_gets_a_warning_if_its_value_stays_visible(source, cora, kind):
-    browser, letter = browse(cora), letters.create_letter(source, **MESSAGES[kind])
+    browser, letter = sign_in(cora), letters.create_letter(source, **MESSAGES[kind])
     has_warning, is_visible = {}, {}
     for name in NAMES:
         has_warning[name] = WARNING in save_masks(browser, source, name)
@@ -62,7 +62,7 @@ def test_a_mask_gets_a_warning_if_its_value_stays_visible(source, cora, kind):
 
 
 def test_each_save_names_the_masks_that_were_not_found(source, cora):
-    browser = browse(cora)
+    browser = sign_in(cora)
     letters.create_letter(source, **MESSAGES["JSON"])
     for _ in range(2):
         assert f"{WARNING}: “phone” and “<b>”." in save_masks(browser, source, "phone", "email", "<b>")
@@ -70,7 +70,7 @@ def test_each_save_names_the_masks_that_were_not_found(source, cora):
 
 @pytest.mark.parametrize("line", ["email, phone", "phone;email", " email,phone, "])
 def test_names_on_one_line_are_separate_masks(source, cora, line):
-    browser, letter = browse(cora), letters.create_letter(source, **MESSAGES["JSON"])
+    browser, letter = sign_in(cora), letters.create_letter(source, **MESSAGES["JSON"])
     assert f"{WARNING}: “phone”." in save_masks(browser, source, line)
     page = text(browser.get(reverse("letter", args=[letter.pk])))
     assert "customer" in page and SECRET not in page
@@ -79,7 +79,7 @@ def test_names_on_one_line_are_separate_masks(source, cora, line):
 def test_a_stored_name_with_a_comma_stays_whole(source, cora):
     source.masked = ["name, first"]
     source.save()
-    browser = browse(cora)
+    browser = sign_in(cora)
     stored_text = form(browser.get(reverse("source-settings", args=[source.pk])), "settings")["masked"]
     save_masks(browser, source, stored_text, "email, phone")
     source.refresh_from_db()
@@ -87,11 +87,11 @@ def test_a_stored_name_with_a_comma_stays_whole(source, cora):
 
 
 def test_masks_without_messages_are_called_unchecked(source, cora):
-    assert "wasn't checked, because there is no message to read" in save_masks(browse(cora), source, "email")
+    assert "wasn't checked, because there is no message to read" in save_masks(sign_in(cora), source, "email")
 
 
 def test_an_administrator_learns_nothing_about_the_fields_of_messages(source, ada):
     letters.create_letter(source, **MESSAGES["JSON"])
-    page = save_masks(browse(ada), source, "email", "emial")
+    page = save_masks(sign_in(ada), source, "email", "emial")
     assert "wasn't checked, because you can't read the messages" in page
     assert WARNING not in page

@@ -19,7 +19,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Integration, LetterWords, Person
 from registry.services.accounts import tokens
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.conftest import design_document as design_document
 from tests.registry.dead_letters.redrives.conftest import stream as stream
@@ -78,9 +78,9 @@ def test_no_page_export_or_endpoint_shows_the_value(letter: DeadLetter, oncall: 
     source = [letter.source_id]
     actions.add_note(letter, text="I called Pat Example.", by=oncall)
     _, token = tokens.issue_personal(name="laptop", person=oncall, by=oncall)
-    api, client = Client(headers={"authorization": f"Bearer {token}"}), browse(oncall)
+    api, client = Client(headers={"authorization": f"Bearer {token}"}), sign_in(oncall)
     responses = [
-        browse(mallory).get(reverse("source", args=source)),
+        sign_in(mallory).get(reverse("source", args=source)),
         *(client.get(reverse(page, args=source)) for page in ("source", "redrive-new")),
         *(client.get(reverse(page, args=[letter.pk])) for page in ("letter", "letter-edit")),
         client.get(reverse("cause", args=[*source, letter.group_id])),
@@ -113,7 +113,7 @@ def test_an_edit_restores_copies_and_does_not_reveal_the_old_value(letter: DeadL
     assert edited.body == original.body.replace(b"Pat Example", b"Sam Other", 1)
     assert (edited.headers, edit.wire_id) == (original.headers, original.message_id)
     for page in ("letter", "letter-edit"):
-        content = browse(oncall).get(reverse(page, args=[letter.pk])).text
+        content = sign_in(oncall).get(reverse(page, args=[letter.pk])).text
         assert ("Pat Example" in content, "Sam Other" in content, "A new event" in content) == (False, False, False)
 
 
@@ -147,7 +147,7 @@ def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
     edit = {"reason": "Tried", "wire_id": letter.wire_id, "schema_problem": "'Pat Example' is not a number"}
     letter.edits.create(by=oncall, at=letter.died_at, **edit, **payloads.encrypt_edit(letter, b"{}", ()))
     set_masks(source, MASKED, by=paul)
-    assert f"'{HIDDEN}' is not a number" in text(browse(oncall).get(reverse("letter", args=[letter.pk])))
+    assert f"'{HIDDEN}' is not a number" in text(sign_in(oncall).get(reverse("letter", args=[letter.pk])))
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,6 @@
 """Redrives in the console: a plan first, one redrive even after a double click, and a second person if required."""
 
 import re
-from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
 
@@ -23,7 +22,7 @@ from registry.models import (
     RedriveJob,
 )
 from tests import letters
-from tests.console.browsing import form, text
+from tests.console.browsing import form, sign_in, text
 from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.queries import QueryLimit
@@ -33,7 +32,6 @@ from tests.states import shared_fixture
 
 TOPIC = "orders.events"
 UNPROCESSABLE = "HTTP 400 VALIDATION_ERROR"
-Browse = Callable[[Person], Client]
 
 
 @pytest.fixture
@@ -52,15 +50,6 @@ def source(approved: Integration, ops_on_call: Person) -> DeadLetterSource:
 def critical(source: DeadLetterSource) -> DeadLetterSource:
     Integration.objects.update(criticality="critical")
     return DeadLetterSource.objects.get(pk=source.pk)
-
-
-@pytest.fixture
-def browse(client: Client) -> Browse:
-    def sign_in(person: Person) -> Client:
-        client.force_login(person)
-        return client
-
-    return sign_in
 
 
 @pytest.fixture(autouse=True)
@@ -86,15 +75,13 @@ def build_plan_url(source: DeadLetterSource, **filters: Any) -> str:
 
 
 @pytest.mark.slow
-def test_plan_previews_the_redrive_without_starting(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_plan_previews_the_redrive_without_starting(source: DeadLetterSource, ops_on_call: Person) -> None:
     for _ in range(2):
         letters.create_letter(source)
     letters.create_letter(source, schema_problem="", key=b"order-1")
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     with QueryLimit(36):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
@@ -112,17 +99,17 @@ def test_plan_previews_the_redrive_without_starting(
 
 
 @pytest.mark.slow
-def test_plan_describes_its_selection(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_plan_describes_its_selection(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
-    page_text = text(browse(ops_on_call).get(build_plan_url(source, group=letter.group_id)))
+    page_text = text(sign_in(ops_on_call).get(build_plan_url(source, group=letter.group_id)))
     assert f"Cause: {letter.group}" in page_text
 
 
 @pytest.mark.slow
-def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter_ids = [letters.create_letter(source).pk for _ in range(2)]
     letters.create_letter(source)
-    client, address = browse(ops_on_call), build_plan_url(source, letters=",".join(map(str, letter_ids)))
+    client, address = sign_in(ops_on_call), build_plan_url(source, letters=",".join(map(str, letter_ids)))
     form_data = form(open_plan(client, address), "retry") | {"act": "send", "reason": "The provider is back"}
     first, second = client.post(address, form_data), client.post(address, form_data)
     job = RedriveJob.objects.get()
@@ -136,11 +123,9 @@ def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse:
     assert "Nothing was sent" in text(late)
 
 
-def test_invalid_plan_form_keeps_input_and_shows_field_errors(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_invalid_plan_form_keeps_input_and_shows_field_errors(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source)
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     form_data = form(open_plan(client, build_plan_url(source)), "retry") | {
         "act": "send",
         "rate_per_minute": "601",
@@ -161,17 +146,15 @@ def test_invalid_plan_form_keeps_input_and_shows_field_errors(
     assert RedriveJob.objects.count() == 0
 
 
-def test_estimated_time_follows_the_rate(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_estimated_time_follows_the_rate(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source)
-    slow = open_plan(browse(ops_on_call), build_plan_url(source), rate_per_minute="1")
+    slow = open_plan(sign_in(ops_on_call), build_plan_url(source), rate_per_minute="1")
     assert slow.context["plan"].expected_seconds == 120 and "About 2 minutes" in text(slow)
 
 
-def test_do_not_retry_override_needs_a_reason_and_new_plan(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_do_not_retry_override_needs_a_reason_and_new_plan(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source, message=UNPROCESSABLE)
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     page = open_plan(client, build_plan_url(source))
     assert "The design says not to retry these." in text(page)
     form_data = form(page, "retry") | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
@@ -184,11 +167,11 @@ def test_do_not_retry_override_needs_a_reason_and_new_plan(
 
 @pytest.mark.slow
 def test_user_not_on_call_views_but_cannot_control_redrives(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, mallory: Person
+    source: DeadLetterSource, ops_on_call: Person, mallory: Person
 ) -> None:
     letter = letters.create_letter(source)
     job = select_messages(redriving.start_redrive(source, letter, by=ops_on_call, rate_per_minute=1))
-    client = browse(mallory)
+    client = sign_in(mallory)
     assert client.get(build_plan_url(source)).status_code == 403
     assert client.post(build_plan_url(source), {"act": "send", "reason": "x"}).status_code == 403
     page = client.get(reverse("redrive", args=[job.pk]))
@@ -202,10 +185,10 @@ def test_user_not_on_call_views_but_cannot_control_redrives(
 
 @pytest.mark.slow
 def test_critical_redrive_requires_second_approver(
-    critical: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person
+    critical: DeadLetterSource, ops_on_call: Person, zoe: Person
 ) -> None:
     letters.create_letter(critical)
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     page = open_plan(client, build_plan_url(critical))
     assert "Needs approval by a second person: Orders to payments is critical. Zoe Zimmer can approve it." in text(page)
     client.post(build_plan_url(critical), form(page, "retry") | {"act": "send", "reason": "Back"})
@@ -216,7 +199,7 @@ def test_critical_redrive_requires_second_approver(
     assert 'value="approve"' not in requester_page.content.decode()
     response = client.post(address, {"act": "approve"})
     assert (response.status_code, "Otto Ops requested it" in text(response)) == (403, True)
-    client = browse(zoe)
+    client = sign_in(zoe)
     assert "Awaiting your approval 1" in text(client.get(reverse("redrives")))
     assert "Redrive 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
     approved_page = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
@@ -227,20 +210,20 @@ def test_critical_redrive_requires_second_approver(
 
 @pytest.mark.slow
 def test_second_approver_sees_edits_with_author_reason_and_changes(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person
+    source: DeadLetterSource, ops_on_call: Person, zoe: Person
 ) -> None:
     letter, unedited = letters.create_letter(source, headers=[("tenant", "blue")]), letters.create_letter(source)
     edit = edits.edit(
         letter, body='{"order": 2}', headers=[("tenant", "\u202ered")], reason="Wrong tenant", by=ops_on_call
     )
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     planned = open_plan(client, build_plan_url(source))
     summary = f"Message {letter.pk} , Otto Ops: Wrong tenant (body; header tenant)"
     assert summary in text(planned)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in planned.content.decode()
     client.post(build_plan_url(source), form(planned, "retry") | {"act": "send", "reason": "Back"})
     job = select_messages(RedriveJob.objects.get())
-    client, address = browse(zoe), reverse("redrive", args=[job.pk])
+    client, address = sign_in(zoe), reverse("redrive", args=[job.pk])
     page = client.get(address)
     assert "it contains an edited message. Review the edits" in text(page)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in page.content.decode()
@@ -253,12 +236,10 @@ def test_second_approver_sees_edits_with_author_reason_and_changes(
 
 
 @pytest.mark.slow
-def test_redrive_is_paused_resumed_and_cancelled_with_feedback(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_redrive_is_paused_resumed_and_cancelled_with_feedback(source: DeadLetterSource, ops_on_call: Person) -> None:
     many = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *many, by=ops_on_call, rate_per_minute=1))
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     paused = client.post(address, {"act": "pause", "note": "The bank\r\ncalled"}, follow=True)
     assert "Paused. The bank called" in text(paused)
     assert "Resumed." in text(client.post(address, {"act": "resume", "note": ""}, follow=True))
@@ -276,12 +257,12 @@ def test_redrive_is_paused_resumed_and_cancelled_with_feedback(
 
 @pytest.mark.slow
 def test_page_with_form_errors_keeps_input_and_stops_refreshing(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, mallory: Person
+    source: DeadLetterSource, ops_on_call: Person, mallory: Person
 ) -> None:
     job = select_messages(
         redriving.start_redrive(source, letters.create_letter(source), by=ops_on_call, rate_per_minute=1)
     )
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     assert "data-refreshes" in client.get(address).content.decode()
     silent = client.post(address, {"act": "cancel", "note": ""})
     assert silent.status_code == 400
@@ -292,21 +273,21 @@ def test_page_with_form_errors_keeps_input_and_stops_refreshing(
     for page in (silent, long):
         body = page.content.decode()
         assert ("every 3s" in body, "data-refreshes" in body, 'aria-invalid="true"' in body) == (False, False, True)
-    theirs = browse(mallory).post(address, {"act": "pause", "note": "Stop it"})
+    theirs = sign_in(mallory).post(address, {"act": "pause", "note": "Stop it"})
     assert "Your note: Stop it" in text(theirs)
-    assert "data-refreshes" in browse(ops_on_call).get(address).content.decode()
+    assert "data-refreshes" in sign_in(ops_on_call).get(address).content.decode()
 
 
 @pytest.mark.slow
 def test_running_redrive_page_refreshes_with_constant_query_count(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
+    source: DeadLetterSource, ops_on_call: Person
 ) -> None:
     first = select_messages(
         redriving.start_redrive(source, letters.create_letter(source), by=ops_on_call, rate_per_minute=1)
     )
     many = [letters.create_letter(source) for _ in range(30)]
     second = select_messages(redriving.start_redrive(source, *many, by=ops_on_call, rate_per_minute=1))
-    client = browse(ops_on_call)
+    client = sign_in(ops_on_call)
     limit = QueryLimit(10)
     for job in (first, second):
         with limit:
@@ -322,10 +303,8 @@ def test_running_redrive_page_refreshes_with_constant_query_count(
 
 
 @pytest.mark.slow
-def test_finished_redrive_refreshes_until_its_return_window_ends(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
-    client = browse(ops_on_call)
+def test_finished_redrive_refreshes_until_its_return_window_ends(source: DeadLetterSource, ops_on_call: Person) -> None:
+    client = sign_in(ops_on_call)
     limit = QueryLimit(10)
     for size in (3, 30):
         job = select_messages(
@@ -349,9 +328,7 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(
 
 
 @pytest.mark.slow
-def test_redrive_outcomes_are_counted_and_listed_separately(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSource, ops_on_call: Person) -> None:
     dead_letters = [letters.create_letter(source) for _ in range(4)]
     job = select_messages(redriving.start_redrive(source, *dead_letters, by=ops_on_call))
     mark_all_sent(job)
@@ -361,7 +338,7 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     job.items.filter(letter=returned).update(came_back=True)
     redriving.mark_read()
     results.decide_results(at=redriving.get_future_time())
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
     assert "2 of 4 didn't fail again" in text(page) and "1 processed 2 didn't fail again 1 failed again" in text(page)
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
@@ -380,14 +357,12 @@ def test_redrive_outcomes_are_counted_and_listed_separately(
     assert len(client.get(address, {"show": "total"}).context["page"].rows) == 4
 
 
-def test_letter_history_mentions_a_repeated_failure_once(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_letter_history_mentions_a_repeated_failure_once(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
     job = select_messages(redriving.start_redrive(source, letter, by=ops_on_call))
     simulate_lost_send(job, letter)
     RedriveAttempt.objects.update(state="returned", why="It failed again.")
-    assert "Sent: It failed again." in text(browse(ops_on_call).get(reverse("letter", args=[letter.pk])))
+    assert "Sent: It failed again." in text(sign_in(ops_on_call).get(reverse("letter", args=[letter.pk])))
 
 
 def create_uncertain_redrive(source: DeadLetterSource, *, by: Person) -> tuple[RedriveJob, list[DeadLetter]]:
@@ -401,11 +376,9 @@ def create_uncertain_redrive(source: DeadLetterSource, *, by: Person) -> tuple[R
 
 
 @pytest.mark.slow
-def test_uncertain_messages_are_settled_manually_with_a_note(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_uncertain_messages_are_settled_manually_with_a_note(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, both = create_uncertain_redrive(source, by=ops_on_call)
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk]) + "?show=uncertain"
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk]) + "?show=uncertain"
     assert "It is unknown whether 2 messages were delivered." in text(client.get(reverse("redrive", args=[job.pk])))
     assert text(client.get(address)).count("Mark as delivered") == 2
     came = client.post(address, {"act": "arrived", "letter": both[0].pk, "note": "It is in their log"}, follow=True)
@@ -419,11 +392,9 @@ def test_uncertain_messages_are_settled_manually_with_a_note(
     assert Event.objects.filter(kind="letter.settled").count() == 2
 
 
-def test_refused_settlement_keeps_the_note_in_its_own_form(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
-) -> None:
+def test_refused_settlement_keeps_the_note_in_its_own_form(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, both = create_uncertain_redrive(source, by=ops_on_call)
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     form_data = {"act": "arrived", "letter": both[1].pk, "note": "x" * 501}
     response = client.post(address, form_data)
     assert "“How do you know?” is longer than 500 characters. Shorten it." in text(response)
@@ -437,8 +408,8 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(
 
 
 @pytest.mark.slow
-def test_redrive_list_query_count_is_constant(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
-    client = browse(ops_on_call)
+def test_redrive_list_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
+    client = sign_in(ops_on_call)
     assert "No redrives yet" in text(client.get(reverse("redrives")))
     limit = QueryLimit(10)
     for size in (3, 30):
@@ -453,9 +424,9 @@ def test_redrive_list_query_count_is_constant(source: DeadLetterSource, browse: 
 
 @pytest.mark.parametrize("query", ["letters=x", "letters=0", "group=-1", "since=yesterday", "letters=%00"])
 def test_invalid_selection_query_returns_400_with_a_message(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, query: str
+    source: DeadLetterSource, ops_on_call: Person, query: str
 ) -> None:
-    page = browse(ops_on_call).get(f"{reverse('redrive-new', args=[source.pk])}?{query}")
+    page = sign_in(ops_on_call).get(f"{reverse('redrive-new', args=[source.pk])}?{query}")
     assert page.status_code == 400
     assert "Invalid request" in text(page)
 
@@ -482,9 +453,9 @@ def simulate_lost_send(job: RedriveJob, letter: DeadLetter) -> None:
     recovery.expire_attempts()
 
 
-def test_uncertain_messages_are_settled_together(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_uncertain_messages_are_settled_together(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, _ = create_uncertain_redrive(source, by=ops_on_call)
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     assert "Decide all 2 together" in text(client.get(address))
     outdated = client.post(address, {"act": "all_arrived", "seen": 3, "note": "They are in their log"})
     assert outdated.status_code == 409
@@ -497,10 +468,10 @@ def test_uncertain_messages_are_settled_together(source: DeadLetterSource, brows
 
 
 @pytest.mark.slow
-def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, ops_on_call: Person) -> None:
     both = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *both, by=ops_on_call))
-    client, address = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     assert "Send the next batch now" not in text(client.get(address))
     simulate_lost_send(job, both[0])
     client.post(address, {"act": "arrived", "letter": both[0].pk, "note": "It is in the topic"})
@@ -513,16 +484,16 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse
 
 
 @pytest.mark.slow
-def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
+def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, ops_on_call: Person) -> None:
     for _ in range(70):
         letters.create_letter(source)
-    page = open_plan(browse(ops_on_call), build_plan_url(source), rate_per_minute="1")
+    page = open_plan(sign_in(ops_on_call), build_plan_url(source), rate_per_minute="1")
     assert "About 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
 
 
 @pytest.mark.slow
 def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person
+    source: DeadLetterSource, ops_on_call: Person
 ) -> None:
     job, (returned, refused) = create_uncertain_redrive(source, by=ops_on_call)
     now = timezone.now()
@@ -530,4 +501,4 @@ def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
     job.items.filter(letter=refused).update(state="refused", settled_at=now)
     RedriveJob.objects.update(state="finished", ended_at=now)
     for address in (reverse("redrive", args=[job.pk]), reverse("redrives"), reverse("source", args=[source.pk])):
-        assert "Finished: 1 failed again and 1 refused" in text(browse(ops_on_call).get(address))
+        assert "Finished: 1 failed again and 1 refused" in text(sign_in(ops_on_call).get(address))

@@ -14,7 +14,7 @@ from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
 from registry.services.catalog import entries
 from tests import background
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.dead_letters.dialog_steps import add_letters, open_dialog, send
 from tests.console.dead_letters.dialog_steps import lead as lead
 from tests.console.dead_letters.team_source import RETRY, TOPIC
@@ -71,7 +71,7 @@ def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consume
     send(lead, open_dialog(lead, source, origin=TOPIC))
     assert (background.drive_redrives(), valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (3, 2, 1)
     job = RedriveJob.objects.get()
-    assert f"to {RETRY} to {TOPIC}" in text(browse(lead).get(reverse("redrive", args=[job.pk])))
+    assert f"to {RETRY} to {TOPIC}" in text(sign_in(lead).get(reverse("redrive", args=[job.pk])))
     valkey.xreadgroup("billing", "one", {RETRY: ">"}, noack=True)
     assert consumption.record_reading(job) and consumption.select_unread().count() == 1
     valkey.xreadgroup("connect-mail", "one", {TOPIC: ">"}, noack=True)
@@ -172,7 +172,7 @@ def test_people_see_six_states(source, valkey, lead):
     actions.archive(source, [second.pk], reason="Later", by=lead)
     send(lead, open_dialog(lead, source, letters=third.pk))
     background.drive_redrives()
-    browser, url = browse(lead), reverse("source", args=[source.pk])
+    browser, url = sign_in(lead), reverse("source", args=[source.pk])
     assert "Open Possible duplicate Redriving Set aside Done Discarded" in text(browser.get(url))
     states = ("open", "retrying", "set_aside", "done", "archived")
     assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]

@@ -2,18 +2,17 @@
 
 import socketserver
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
 from django.conf import settings as configured
-from django.test import Client
 from django.urls import reverse
 
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person
 from registry.services.authoring import integrations
 from tests import landscape, letters
-from tests.console.browsing import form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
 
@@ -22,7 +21,6 @@ SLUG = "orders-to-payments"
 READ = {"mode": "cursor", "agreed": "cursor"}
 ACTIVE = {"is_active": "on"}
 """The data that a browser sends for a checked checkbox."""
-Browse = Callable[[Person], Client]
 
 
 @pytest.fixture
@@ -45,17 +43,8 @@ def queues(production: Environment) -> Broker:
     return letters.create_broker(production, slug="rabbit-main", kind="rabbitmq", url="amqp://127.0.0.1:1/")
 
 
-@pytest.fixture
-def browse(client: Client) -> Browse:
-    def sign_in(person: Person) -> Client:
-        client.force_login(person)
-        return client
-
-    return sign_in
-
-
-def test_administrator_creates_and_edits_brokers(production: Environment, browse: Browse, ada: Person) -> None:
-    client = browse(ada)
+def test_administrator_creates_and_edits_brokers(production: Environment, ada: Person) -> None:
+    client = sign_in(ada)
     assert "No brokers yet" in text(client.get(reverse("connections")))
     form_data = form(client.get(reverse("broker-new"))) | {
         "slug": "valkey-main",
@@ -97,10 +86,10 @@ def refusing_url() -> Iterator[str]:
 
 
 def test_saving_a_broker_tests_its_login(
-    production: Environment, browse: Browse, ada: Person, monkeypatch: pytest.MonkeyPatch, refusing_url: str
+    production: Environment, ada: Person, monkeypatch: pytest.MonkeyPatch, refusing_url: str
 ) -> None:
     monkeypatch.setenv("BROKER_MAIN", "nobody:wrong-password")
-    client = browse(ada)
+    client = sign_in(ada)
     fields = {"slug": "main", "environment": production.pk, "kind": "redis-streams", "url": configured.REDIS_URL}
     login = {"url": refusing_url, "credentials": "env:BROKER_MAIN"}
     refused = client.post(reverse("broker-new"), fields | ACTIVE | login, follow=True)
@@ -112,10 +101,10 @@ def test_saving_a_broker_tests_its_login(
 
 
 def test_connection_test_reports_success_failure_and_blocked_networks(
-    production: Environment, browse: Browse, ada: Person, settings: Any
+    production: Environment, ada: Person, settings: Any
 ) -> None:
     broker = letters.create_broker(production, url=configured.REDIS_URL)
-    client, address = browse(ada), reverse("broker-edit", args=[broker.pk])
+    client, address = sign_in(ada), reverse("broker-edit", args=[broker.pk])
     nothing = client.post(address, {"act": "try", "place": "no.such.stream"})
     assert "The broker responds" in text(nothing)
     assert client.post(address, {"act": "try", "place": ""}).status_code == 400
@@ -129,10 +118,8 @@ def test_connection_test_reports_success_failure_and_blocked_networks(
     assert Broker.objects.get().url == "redis://127.0.0.1:6379/0"
 
 
-def test_broker_list_shows_usage_but_never_credentials(
-    approved: Integration, broker: Broker, browse: Browse, mallory: Person
-) -> None:
-    client = browse(mallory)
+def test_broker_list_shows_usage_but_never_credentials(approved: Integration, broker: Broker, mallory: Person) -> None:
+    client = sign_in(mallory)
     limit = QueryLimit(10)
     for _ in range(3):
         letters.create_source(approved, broker)
@@ -145,10 +132,8 @@ def test_broker_list_shows_usage_but_never_credentials(
         assert client.get(address).status_code == client.post(address, {"act": "try", "place": "x"}).status_code == 403
 
 
-def test_tab_shows_proposed_sources_until_they_are_defined(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person
-) -> None:
-    client, tab = browse(cora), reverse("integration-dead-letters", args=[SLUG])
+def test_tab_shows_proposed_sources_until_they_are_defined(approved: Integration, broker: Broker, cora: Person) -> None:
+    client, tab = sign_in(cora), reverse("integration-dead-letters", args=[SLUG])
     with QueryLimit(15):
         page = client.get(tab)
     assert f"{TOPIC} {TOPIC}.dead Production None in the design" in text(page)
@@ -170,9 +155,9 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     assert "Proposed by the design" not in text(page)
 
 
-def test_reading_a_source_requires_consent(approved: Integration, queues: Broker, browse: Browse, cora: Person) -> None:
+def test_reading_a_source_requires_consent(approved: Integration, queues: Broker, cora: Person) -> None:
     source = letters.create_source(approved, queues, topic=TOPIC, place_kind="quorum", topic_kind="quorum")
-    client, address = browse(cora), reverse("source-settings", args=[source.pk])
+    client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
     with QueryLimit(15):
         page = client.get(address)
     assert "Messages are removed from the queue once they are stored here" in text(page)
@@ -193,11 +178,9 @@ def test_reading_a_source_requires_consent(approved: Integration, queues: Broker
     assert "“Reading” is not possible at RabbitMQ. Choose counts or consume." in text(impossible)
 
 
-def test_invalid_settings_do_not_enable_reading(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person
-) -> None:
+def test_invalid_settings_do_not_enable_reading(approved: Integration, broker: Broker, cora: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
-    client, address = browse(cora), reverse("source-settings", args=[source.pk])
+    client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
     form_data = form(client.get(address), "settings") | ACTIVE | READ | {"masked": "card.number"}
     for wrong in ({"searchable": "card.number"}, {"retention_days": "x"}):
         response = client.post(address, form_data | wrong)
@@ -207,11 +190,9 @@ def test_invalid_settings_do_not_enable_reading(
         assert (source.mode, source.masked) == ("counts", [])
 
 
-def test_concurrent_settings_saves_keep_both_changes(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person
-) -> None:
+def test_concurrent_settings_saves_keep_both_changes(approved: Integration, broker: Broker, cora: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
-    client, address = browse(cora), reverse("source-settings", args=[source.pk])
+    client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
     ours = theirs = form(client.get(address), "settings") | ACTIVE
     client.post(address, ours | READ | {"masked": "card.number\ncustomer.email"})
     client.post(address, theirs | {"retention_days": "7"})
@@ -220,11 +201,9 @@ def test_concurrent_settings_saves_keep_both_changes(
     assert stored == ("cursor", ["card.number", "customer.email"], 7, True)
 
 
-def test_storage_settings_are_saved_or_show_field_errors(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person
-) -> None:
+def test_storage_settings_are_saved_or_show_field_errors(approved: Integration, broker: Broker, cora: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
-    client, address = browse(cora), reverse("source-settings", args=[source.pk])
+    client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
     page = client.get(address)
     assert "From the design: send it again with the same id." in text(page)
     form_data = form(page, "settings") | {"masked": "card.number", "searchable": "Card.Number\norder.id"}
@@ -244,11 +223,9 @@ def test_storage_settings_are_saved_or_show_field_errors(
     assert stored == (["card.number"], ["order.id"], "hold", 5, True)
 
 
-def test_non_lead_cannot_define_or_change_sources(
-    approved: Integration, broker: Broker, browse: Browse, mallory: Person
-) -> None:
+def test_non_lead_cannot_define_or_change_sources(approved: Integration, broker: Broker, mallory: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
-    client = browse(mallory)
+    client = sign_in(mallory)
     DeadLetterSource.objects.update(trouble="Nobody answers there.")
     page = client.get(reverse("integration-dead-letters", args=[SLUG]))
     assert source.place in text(page)
@@ -261,11 +238,9 @@ def test_non_lead_cannot_define_or_change_sources(
     assert source.mode == "counts"
 
 
-def test_source_form_explains_a_design_without_topics(
-    catalog: landscape.Catalog, browse: Browse, ada: Person, ann: Person
-) -> None:
+def test_source_form_explains_a_design_without_topics(catalog: landscape.Catalog, ada: Person, ann: Person) -> None:
     integrations.create(name="Bare", slug="bare", document=landscape.build_document(), by=ann)
-    client = browse(ada)
+    client = sign_in(ada)
     assert "The approved design has no topics" in text(client.get(reverse("source-new", args=["bare"])))
     assert "once a design is approved" in text(client.get(reverse("integration-dead-letters", args=["bare"])))
     assert client.get(reverse("source-new", args=["bare"]) + "?broker=%00&topic=%00").status_code == 200

@@ -16,7 +16,7 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import background
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.dead_letters.team_source import (
     DEAD,
     RETRY,
@@ -47,7 +47,7 @@ def plan_all(source, by, **options):
 
 
 def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory, django_assert_max_num_queries):
-    client, url = browse(paul), reverse("broker-queues", args=[broker.pk])
+    client, url = sign_in(paul), reverse("broker-queues", args=[broker.pk])
     with django_assert_max_num_queries(20):
         assert f"{DEAD} Likely dead letters {TOPIC} {RETRY}" in text(client.get(url, {"q": TOPIC}))
     for wrong, problem in (
@@ -63,21 +63,21 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
     letter = DeadLetterSource.objects.get().letters.earliest("pk")
     page = text(client.get(reverse("letter", args=[letter.pk])))
     assert '"order": 0' in page and "pat@" not in page
-    assert "already" in text(browse(cora).post(url, {"place": DEAD, "team": "checkout"}))
-    assert browse(mallory).get(url).status_code == 403
+    assert "already" in text(sign_in(cora).post(url, {"place": DEAD, "team": "checkout"}))
+    assert sign_in(mallory).get(url).status_code == 403
 
 
 def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_on_call):
     background.count_depths()
-    letter, client = source.letters.earliest("pk"), browse(ops_on_call)
+    letter, client = source.letters.earliest("pk"), sign_in(ops_on_call)
     actions.park(source, [source.letters.latest("pk").pk], reason="Later", by=ops_on_call)
     urls = [reverse(name, args=[source.pk]) for name in ("source", "redrive-new")]
     urls += ["/", reverse("dead-letters"), reverse("connections"), reverse("cause", args=[source.pk, letter.group_id])]
     assert [url for url in urls if source.team.name not in text(client.get(url))] == []
     url = reverse("source-settings", args=[source.pk])
     assert (
-        browse(paul)
-        .post(url, form(browse(paul).get(url), "settings") | {"masked": "email", "is_active": "on"})
+        sign_in(paul)
+        .post(url, form(sign_in(paul).get(url), "settings") | {"masked": "email", "is_active": "on"})
         .status_code
         == 302
     )
@@ -90,25 +90,25 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
 def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cora):
     AccessPolicy.objects.update(is_strict=True)
     url = reverse("source", args=[source.pk])
-    assert ["rows" in browse(person).get(url).context for person in (paul, cora)] == [True, False]
+    assert ["rows" in sign_in(person).get(url).context for person in (paul, cora)] == [True, False]
     for person in (paul, cora):
         person.is_external = True
         person.save()
     url = reverse("source", args=[source.pk])
-    assert [browse(person).get(url).status_code for person in (paul, cora)] == [200, 404]
+    assert [sign_in(person).get(url).status_code for person in (paul, cora)] == [200, 404]
 
 
 def test_a_lead_sets_a_destination(source, paul, cora, ops_on_call, django_assert_max_num_queries):
     url, fields = reverse("source-destinations", args=[source.pk]), {"topic": TOPIC}
-    client = browse(paul)
+    client = sign_in(paul)
     with django_assert_max_num_queries(15):
         assert "None yet" in text(client.get(url))
     assert "no destination yet" in plan_all(source, ops_on_call).refusals[0]
     assert "not an allowed destination" in plan_all(source, ops_on_call, destination=TOPIC).refusals[0]
-    assert browse(cora).post(url, fields).status_code == 403
-    assert "dead-letter queue itself" in text(browse(paul).post(url, {"topic": DEAD}))
-    assert "Its first redrive needs a second person" in text(browse(paul).post(url, fields, follow=True))
-    assert "has a destination already" in text(browse(paul).post(url, fields)).lower()
+    assert sign_in(cora).post(url, fields).status_code == 403
+    assert "dead-letter queue itself" in text(sign_in(paul).post(url, {"topic": DEAD}))
+    assert "Its first redrive needs a second person" in text(sign_in(paul).post(url, fields, follow=True))
+    assert "has a destination already" in text(sign_in(paul).post(url, fields)).lower()
     plan = plan_all(source, ops_on_call)
     assert (plan.refusals, plan.sending, plan.from_elsewhere, plan.audience.asked_at) == ((), 3, 1, None)
     audience = plan_all(source, ops_on_call, asks_broker=True).audience
@@ -125,8 +125,8 @@ def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, pa
     source = allow_both(source, paul)
     assert plan_all(source, ops_on_call).other_destinations == (OtherDestination(TOPIC, 1),)
     job = redriving.drive(redriving.start_redrive(source, by=ops_on_call))
-    assert "Redrive 2 messages of" in text(browse(zoe).get("/"))
-    assert f"to {RETRY}" in text(browse(zoe).get(reverse("redrive", args=[job.pk])))
+    assert "Redrive 2 messages of" in text(sign_in(zoe).get("/"))
+    assert f"to {RETRY}" in text(sign_in(zoe).get(reverse("redrive", args=[job.pk])))
     waiting, now = job.items.filter(state="waiting")[0], timezone.now()
     as_in_release_0_2 = {"number": 1, "fence": 1, "wire_id": "a", "claimed_at": now, "lease_until": now}
     with pytest.raises(IntegrityError, match="attempt_knows_destination"), transaction.atomic():
@@ -149,8 +149,8 @@ def test_a_redrive_pauses_when_its_destination_is_removed(source, valkey, paul, 
 
 def test_an_architect_starts_a_design_from_what_was_seen(source, ann, paul):
     url = reverse("source-design", args=[source.pk])
-    assert browse(paul).post(url).status_code == 403
-    assert "The draft has the topics" in text(browse(ann).post(url, {"origin": ["a\x00", "x" * 999]}, follow=True))
+    assert sign_in(paul).post(url).status_code == 403
+    assert "The draft has the topics" in text(sign_in(ann).post(url, {"origin": ["a\x00", "x" * 999]}, follow=True))
     record = Revision.objects.get(integration__name=TOPIC).record
     assert [(topic.name, topic.consumer_groups, topic.dead_letter) for topic in record.topics] == [
         (TOPIC, ("billing", "mail"), DEAD),

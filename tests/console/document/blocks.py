@@ -9,7 +9,7 @@ from console.authoring.presence import describe_state
 from console.document.blocks.listing import build_tree
 from console.document.pickers import Names
 from registry.models import Integration, Organisation
-from tests.console.browsing import browse, read_fragment_form
+from tests.console.browsing import read_fragment_form, sign_in
 
 SLUG = "orders-to-payments"
 DESIGN = f"/integrations/{SLUG}/design/"
@@ -82,7 +82,7 @@ def run_command(client, verb, pointer="", text="", slug=SLUG):
 def start(person, kind="complete", **answers):
     """Create an integration of this kind in an organisation that doesn't require completeness."""
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
-    client = browse(person)
+    client = sign_in(person)
     answers |= {"consumer": "order-service", "provider": "payment-service", "slug": SLUG, "criticality": "high"}
     assert client.post("/integrations/new/", answers | {"start": kind, "purpose": "Pay."})["Location"] == DESIGN
     return client
@@ -104,7 +104,7 @@ class OpenBlock(Window):
     html: Any
 
     def __init__(self, person, pointer, slug=SLUG):
-        super().__init__(browse(person), slug)
+        super().__init__(sign_in(person), slug)
         self.place = self.root.find_nearest(pointer).id
         self.save()
 
@@ -135,7 +135,7 @@ class PlainForm:
     """The same block in a browser without JavaScript."""
 
     def __init__(self, person, pointer, slug=SLUG):
-        self.client, self.url = browse(person), f"/integrations/{slug}/design/"
+        self.client, self.url = sign_in(person), f"/integrations/{slug}/design/"
         self.take(self.client.get(self.url, {"edit": pointer}))
 
     def take(self, response):

@@ -16,7 +16,7 @@ from registry.delivery.document import compile_settings
 from registry.design.record import addresses, documents
 from registry.design.record.answers import Answer
 from registry.design.rules import check
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, PlainForm, Window, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases
 
@@ -59,7 +59,7 @@ def test_an_empty_field_shows_its_answer_and_nothing_else(db):
 
 
 def test_an_answer_is_served_and_checked_like_a_blank(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     assert list(window.type(f"{TIMEOUTS}.read_ms", "The vendor decides")["saved"].values()) == [
         "the other party decides"
     ]
@@ -77,7 +77,7 @@ def test_an_answer_is_served_and_checked_like_a_blank(draft, ann):
 
 
 def test_an_answer_follows_a_rename_clashes_and_gives_way_to_a_value(draft, ann):
-    window, other_window = Window(browse(ann)), Window(browse(ann))
+    window, other_window = Window(sign_in(ann)), Window(sign_in(ann))
     window.type(f"{TIMEOUTS}.read_ms", "none")
     window.type("contracts.0.name", "cards")
     assert load_revision().document["answers"] == [
@@ -91,7 +91,7 @@ def test_an_answer_follows_a_rename_clashes_and_gives_way_to_a_value(draft, ann)
 
 
 def test_an_error_code_may_be_called_unknown(draft, ann):
-    Window(browse(ann)).type("contracts.0.errors.0.code", "UNKNOWN")
+    Window(sign_in(ann)).type("contracts.0.errors.0.code", "UNKNOWN")
     assert load_revision().record.contracts[0].errors[0].code == "UNKNOWN"
 
 
@@ -99,7 +99,7 @@ def test_a_plain_form_answers_a_block_and_adds_a_paragraph(draft, ann):
     pointer = "contracts[payments-api].errors"
     assert PlainForm(ann, pointer).save(act="not_known:contracts.~0.errors").status == 302
     assert PlainForm(ann, pointer).save(paragraph="We have *asked*.", act="done").status == 302
-    block = parse(browse(ann).get(DESIGN).content).find(id="block-contracts.0.errors")
+    block = parse(sign_in(ann).get(DESIGN).content).find(id="block-contracts.0.errors")
     assert read_text(block.select_one(".block-content")) == "Error handling Not known"
     assert block.find_next_sibling().em.text == "asked"
     assert load_revision().record.contracts[0].errors == ()
@@ -111,7 +111,7 @@ def test_the_named_fallbacks_are_those_of_the_sdk():
 
 
 def test_spellings_of_vendors_are_taken(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     for address, typed, saved in [
         ("operations.0.responses.0.status", "202 Accepted", "202"),
         ("errors.0.status", "500 or other 5XX", "5xx"),

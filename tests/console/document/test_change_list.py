@@ -5,7 +5,7 @@ import pytest
 from console.document.comparing.change_list import list_changes
 from console.document.document_view import DocumentView
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision
 
 NOTE = "Refunds wait for a day. " * 10 + "Read [the runbook](https://wiki.example/a) first."
@@ -57,7 +57,7 @@ LINKED = {
 def edit_and_compare(author, texts):
     draft = load_revision()
     before = revisions.save(draft, LINKED, by=author, if_match=draft.etag).record
-    window = Window(browse(author))
+    window = Window(sign_in(author))
     for address, text in texts.items():
         assert window.type(address, text)["saved"]
     return list_changes(DocumentView(load_revision().record, before))

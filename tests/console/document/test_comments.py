@@ -6,7 +6,7 @@ from console.document.blocks.listing import build_tree
 from registry.models import Comment, Thread
 from registry.services.review import reviews, submitting, threads
 from tests.console import browsing
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, SCRIPT, Window, load_revision, parse, read_text
 
 pytestmark = pytest.mark.slow
@@ -42,7 +42,7 @@ def iter_stated_values(node):
 def test_each_value_takes_a_comment_that_stands_in_its_block(draft, ann, cora, page):
     if page == "review":
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First.")
-    client = browse(cora)
+    client = sign_in(cora)
     nodes = {node.pattern: node for node in iter_stated_values(build_tree(draft.record))}.values()
     anchors = {node: send_comment(client, node.pointer, page, text="Why?").json()["anchor"] for node in nodes}
     assert TIMEOUT in Thread.objects.values_list("path", flat=True)
@@ -53,7 +53,7 @@ def test_each_value_takes_a_comment_that_stands_in_its_block(draft, ann, cora, p
 
 
 def test_the_request_for_changes_is_on_top(comment_on, ann):
-    request = read_text(parse(browse(ann).get(DESIGN).content).find(id="returned"))
+    request = read_text(parse(sign_in(ann).get(DESIGN).content).find(id="returned"))
     assert "Cora Cole requested changes" in request
     assert "See my comments." in request
 
@@ -72,13 +72,13 @@ def test_each_open_comment_is_shown_once_and_counted(comment_on, ann, cora, url)
     )
     path_by_anchor = {f"thread-{comment_on(path).pk}": path for path in paths}
     threads.resolve(comment_on("sla"), by=cora)
-    page = parse(browse(ann).get(url).content)
+    page = parse(sign_in(ann).get(url).content)
     assert sorted(path_by_anchor[thread["id"]] for thread in page.select(".thread[open]")) == sorted(paths)
     assert "8 open points" in read_text(page.find(id="discussion"))
 
 
 def test_a_script_gets_the_comments_of_one_block_without_the_page(review, cora):
-    client = browse(cora)
+    client = sign_in(cora)
     send_comment(client, "overview.purpose", "review", text="Whose money?")
     response = send_comment(client, TIMEOUT, "review", text="Too long.")
     answer = response.json()
@@ -88,7 +88,7 @@ def test_a_script_gets_the_comments_of_one_block_without_the_page(review, cora):
 
 
 def test_a_comment_is_markdown_and_otherwise_text(draft, cora):
-    client = browse(cora)
+    client = sign_in(cora)
     hostile = (
         "<script>alert(1)</script> <img src=x onerror=alert(1)> [a](javascript:alert(1)) ![b](https://b.example/b.png)"
     )
@@ -119,10 +119,10 @@ def test_a_comment_is_markdown_and_otherwise_text(draft, cora):
 def test_a_suggestion_is_typed_in_the_documents_words_and_applied_with_one_click(
     draft, ann, cora, pointer, typed, stored, words
 ):
-    answer = send_comment(browse(cora), pointer, value=typed).json()
+    answer = send_comment(sign_in(cora), pointer, value=typed).json()
     assert words in read_text(parse(answer["threads"]).select_one(".suggestion"))
     assert "Apply" not in answer["threads"]
-    client = browse(ann)
+    client = sign_in(ann)
     apply_form = parse(client.get(DESIGN).content).find("button", string="Apply").find_parent("form")
     assert (
         client.post(apply_form["action"], {"page": "design", "take": "1"})["Location"] == f"{DESIGN}#{answer['anchor']}"
@@ -132,13 +132,13 @@ def test_a_suggestion_is_typed_in_the_documents_words_and_applied_with_one_click
 
 
 def test_a_script_is_told_why_a_suggestion_is_refused(draft, cora):
-    response = send_comment(browse(cora), f"{CONTRACT}.consumer", text="This one.", value="Ledger")
+    response = send_comment(sign_in(cora), f"{CONTRACT}.consumer", text="This one.", value="Ledger")
     assert (response.status_code, Thread.objects.count()) == (400, 0)
     assert "“Ledger” is not in the catalog" in response.json()["message"]
 
 
 def test_a_plain_reply_goes_back_to_its_thread(comment_on, ann):
-    thread, client = comment_on(TIMEOUT), browse(ann)
+    thread, client = comment_on(TIMEOUT), sign_in(ann)
     fields = form(client.get(DESIGN), f"reply-to-{thread.pk}") | {"text": "Lowered."}
     assert client.post(f"{THREADS}{thread.pk}/", fields)["Location"] == f"{DESIGN}#thread-{thread.pk}"
     assert thread.comments.get(by=ann).text == "Lowered."
@@ -146,7 +146,7 @@ def test_a_plain_reply_goes_back_to_its_thread(comment_on, ann):
 
 def test_a_thread_is_resolved_only_by_those_who_may(comment_on, ann):
     own, foreign = comment_on(TIMEOUT, by=ann), comment_on(TIMEOUT)
-    client = browse(ann)
+    client = sign_in(ann)
     [button] = parse(client.get(DESIGN).content).select("[name=resolve]")
     assert button.find_parent(id=f"thread-{own.pk}")
     client.post(f"{THREADS}{own.pk}/", {"resolve": "1"})
@@ -158,14 +158,14 @@ def test_a_thread_is_resolved_only_by_those_who_may(comment_on, ann):
 
 def test_a_suggestion_replaces_only_the_value_that_its_page_showed(draft, ann, cora):
     thread = threads.open_thread(draft, path="overview.project", text="", proposal="Suggested", by=cora)
-    client = browse(ann)
+    client = sign_in(ann)
 
     def read_form():
         form = parse(client.get(DESIGN).content).select_one(f"#thread-{thread.pk} form[action*=proposals]")
         return form["action"], {field["name"]: field["value"] for field in form.select("input")}
 
     url, old_fields = read_form()
-    Window(browse(ann)).type("overview.project", "Typed meanwhile")
+    Window(sign_in(ann)).type("overview.project", "Typed meanwhile")
     assert "this value has changed meanwhile" in client.post(url, old_fields, follow=True).text
     assert load_revision().record.overview.project == "Typed meanwhile"
     client.post(*read_form())

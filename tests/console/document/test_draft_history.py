@@ -13,7 +13,7 @@ from registry.services.authoring import corrections, revisions
 from registry.services.operations import clean_up
 from registry.services.review import threads
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text
 
 CODE = "contracts.0.errors.1.code"
@@ -21,12 +21,12 @@ CODE = "contracts.0.errors.1.code"
 
 @pytest.fixture
 def mine(draft, ann):
-    return Window(browse(ann))
+    return Window(sign_in(ann))
 
 
 @pytest.fixture
 def theirs(draft):
-    return Window(browse(landscape.create_person("ben", "Ben Osei", group="lead-architects")))
+    return Window(sign_in(landscape.create_person("ben", "Ben Osei", group="lead-architects")))
 
 
 def load_state():
@@ -166,7 +166,7 @@ def test_the_history_grows_with_the_edit_and_not_with_the_record(mine, ann):
 
 
 def test_the_history_ends_with_its_draft(approved, ann):
-    Window(browse(ann)).type("sla.rto", "1 hour")
+    Window(sign_in(ann)).type("sla.rto", "1 hour")
     threads.open_thread(load_revision(), path="sla.rto", text="Why?", by=ann)
     clean_up.prune()
     assert DraftEdit.objects.count() == 1

@@ -4,7 +4,7 @@ import pytest
 from model_bakery import baker
 
 from registry.models import System, Team
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import (
     DESIGN,
     SLUG,
@@ -114,7 +114,7 @@ def test_a_value_is_found_by_its_label(client, ann, words, answer):
 
 
 def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann):
-    client, url = browse(ann), f"/integrations/{SLUG}/live/change/?environment=production"
+    client, url = sign_in(ann), f"/integrations/{SLUG}/live/change/?environment=production"
     fields = form(client.get(url)) | {"timeouts.read_ms": "9000", "change_note": "The bank is slow."}
     statement = parse(client.post(url, fields | {"preview": "1"}).content).find(id="statement")
     assert "The attempt timeout follows: 9 s" in read_text(statement)

@@ -7,7 +7,7 @@ from registry.models import Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.review import proposals, submitting, threads
-from tests.console.browsing import browse, form
+from tests.console.browsing import form, sign_in
 from tests.console.document.blocks import load_revision
 
 POINTER = "contracts[payments-api].policy.timeouts.connect_ms"
@@ -47,7 +47,7 @@ def test_an_import_or_the_yaml_editor_ends_it(answered, ann):
 @pytest.mark.slow
 def test_a_quick_change_ends_it(answered, ann, sign):
     sign(submitting.submit(answered, by=ann, if_match=answered.etag, change_note="New", justification="Yes"))
-    client, url = browse(ann), "/integrations/orders-to-payments/live/change/?environment=production"
+    client, url = sign_in(ann), "/integrations/orders-to-payments/live/change/?environment=production"
     typed = {"timeouts.connect_ms": "321", "change_note": "Now known", "password": "ann"}
     client.post(url, form(client.get(url)) | typed)
     require_ended()

@@ -9,7 +9,7 @@ from registry.design.record import SECTIONS, documents
 from registry.design.record.contracts import Protocol
 from registry.models import System, Team
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases
 
@@ -44,7 +44,7 @@ def read_stored(address):
 def test_each_field_can_be_changed_and_is_shown(section, draft, ann):
     for model in (System, Team):
         baker.make(model, slug="omega-two", name="omega-two")
-    client = browse(ann)
+    client = sign_in(ann)
     for case in list_cases():
         if case.address.partition(".")[0] != section:
             continue
@@ -76,7 +76,7 @@ def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
     for case in cases:
         case.build_document(case.new, document)
     store(document, ann)
-    page = parse(browse(cora).get(DESIGN).content)
+    page = parse(sign_in(cora).get(DESIGN).content)
     words = {value["data-address"]: read_text(value) for value in page.find_all(class_="value")}
     assert [
         case for case in cases if case.words not in (words.get(case.address) or read_value(page, case.address))
@@ -93,7 +93,7 @@ def test_saving_any_block_unchanged_keeps_the_hash(draft, ann):
     document["ordering"].append({})
     store(document, ann)
     before = load_revision()
-    for link in parse(browse(ann).get(DESIGN).content).select(".edit-link"):
+    for link in parse(sign_in(ann).get(DESIGN).content).select(".edit-link"):
         assert PlainForm(ann, link.find_parent(class_="doc-block")["data-pointer"]).save(act="done").status == 302
     assert load_revision().etag == before.etag
     assert before.content_hash == documents.hash_content(documents.parse(document))

@@ -6,7 +6,7 @@ from registry.models import Thread
 from registry.services.authoring import revisions
 from registry.services.review import pending, proposals, reviews, submitting, threads
 from registry.support.errors import Conflict
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, load_root, parse, read_text
 from tests.record_fields import build_full_document, list_cases
 
@@ -21,7 +21,7 @@ def submit(by):
 @pytest.mark.slow
 def test_a_comment_on_any_item_follows_its_renaming(draft, ann, cora):
     draft = revisions.save(draft, build_full_document(), by=ann, if_match=draft.etag)
-    window, blocks = Window(browse(ann)), {}
+    window, blocks = Window(sign_in(ann)), {}
     nodes = [(case, window.root.descend(case.address)) for case in list_cases()]
     keys = [(case, node) for case, node in nodes if node.parent and node.spec.name == node.parent.spec.inner.KEY]
     for _, node in keys:
@@ -43,11 +43,11 @@ def test_the_next_round_says_changed_only_of_a_changed_value(review, ann, cora, 
     if is_from_last_release:
         Thread.objects.update(place="", value_hash="")
     reviews.request_changes(review, by=cora, comment="See above.")
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     window.type("contracts.0.name", "cards")
     window.type("contracts.0.errors.1.code", "EXPIRED")
     submit(ann)
-    page = parse(browse(cora).get(f"/integrations/{SLUG}/review/?since=1").content)
+    page = parse(sign_in(cora).get(f"/integrations/{SLUG}/review/?since=1").content)
     assert [read_text(badge) for badge in page.select("#discussion .badge")] == ["No answer yet", "Changed since"]
     proposals.accept(suggestion.comments.get(), by=ann)
     assert load_revision().record.contracts[0].policy.retry.max_retries == 1
@@ -55,7 +55,7 @@ def test_the_next_round_says_changed_only_of_a_changed_value(review, ann, cora, 
 
 def test_a_suggestion_is_not_applied_to_another_item_of_the_same_name(draft, ann, cora):
     thread = threads.open_thread(draft, path="contracts[payments-api].errors[401].code", text="", proposal="X", by=cora)
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     window.press("delete", "contracts.0.errors.1")
     window.type("contracts.0.errors.0.status", "401")
     with pytest.raises(Conflict, match="no longer has this field"):
@@ -65,9 +65,9 @@ def test_a_suggestion_is_not_applied_to_another_item_of_the_same_name(draft, ann
 
 def test_comments_that_are_sent_after_a_rename_reach_their_value(draft, ann, cora):
     pending.add(draft, path=RETRIES, text="Later.", by=cora)
-    Window(browse(ann)).type("contracts.0.name", "cards")
+    Window(sign_in(ann)).type("contracts.0.name", "cards")
     pending.send(draft, by=cora)
-    browse(cora).post(
+    sign_in(cora).post(
         f"/integrations/{SLUG}/threads/", {"path": "contracts.~0.policy.retry.max_retries", "text": "Now."}
     )
     assert [thread.path for thread in Thread.objects.all()] == [RETRIES.replace("payments-api", "cards")] * 2

@@ -1,14 +1,14 @@
 """A record with many contracts has one line for each."""
 
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, parse, read_text
 
 
 def test_a_folded_contract_counts_its_errors_and_opens_from_a_link(draft, ann):
     contracts = [draft.document["contracts"][0] | {"name": f"api-{number}"} for number in range(11)]
     revisions.save(draft, draft.document | {"contracts": contracts}, by=ann, if_match=draft.etag)
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     page = parse(window.client.get(DESIGN).content)
     assert len(page.select(".folded-line")) == 11
     remarks = {block["data-block"]: block["data-remarks"] for block in page.select("[data-remarks]")}

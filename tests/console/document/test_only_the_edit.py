@@ -8,7 +8,7 @@ from django.db import transaction
 from registry.delivery.document import compile_settings
 from registry.services.authoring import revisions
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision, load_root
 
 pytestmark = pytest.mark.slow
@@ -62,7 +62,7 @@ def iter_choices(node):
 
 @pytest.mark.long("editing")
 def test_each_choice_changes_only_its_own_setting(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     faults, count = [], 0
     for node, choice in iter_choices(load_root()):
         changed = list_changed_settings(window.type, node.address, choice)
@@ -89,13 +89,13 @@ def test_no_strategy_changes_listed_delays_and_a_list_begins_with_those_of_the_f
     document = draft.document
     document["contracts"][0]["policy"]["retry"] = retry | {"max_retries": 3}
     revisions.save(draft, document, by=ann, if_match=draft.etag)
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     for strategy in ("explicit", "exponential", "fixed", "", "not known") if "delays_ms" in retry else ["explicit"]:
         assert "delays_ms" not in list_changed_settings(window.type, f"{RETRY}.strategy", strategy), strategy
 
 
 def test_each_paste_changes_only_the_settings_that_it_names(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     for verb, address, text, expected in [
         ("add", "events", json.dumps(EVENT), set()),
         ("add", "contracts.0.operations", CURL, set()),
@@ -111,7 +111,7 @@ def test_each_paste_changes_only_the_settings_that_it_names(draft, ann):
 
 
 def test_a_pasted_event_keeps_its_letter_case_and_its_samples_stay_in_the_example(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     window.press("add", "events", text=json.dumps(EVENT))
     window.type("events.0.example", json.dumps(EVENT))
     events = load_revision().record.events
@@ -121,5 +121,5 @@ def test_a_pasted_event_keeps_its_letter_case_and_its_samples_stay_in_the_exampl
 
 
 def test_scopes_split_at_spaces(draft, ann):
-    Window(browse(ann)).type("contracts.0.authentication.scopes", "fleet.read  Fleet:Reserve, a/b")
+    Window(sign_in(ann)).type("contracts.0.authentication.scopes", "fleet.read  Fleet:Reserve, a/b")
     assert load_revision().record.contracts[0].authentication.scopes == ("fleet.read", "Fleet:Reserve", "a/b")

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, Window, load_revision, parse, run_command
 
 CONTRACT = "contracts[payments-api]"
@@ -38,7 +38,7 @@ def test_words_that_fit_no_choice_are_added_to_the_notes_once(ann):
 
 
 def test_rows_are_not_pasted_over_others_than_the_page_shows(ann):
-    window, cell = Window(browse(ann)), "contracts.0.errors.0.code"
+    window, cell = Window(sign_in(ann)), "contracts.0.errors.0.code"
     window.press("up", "contracts.0.errors.2")
     assert "have moved meanwhile" in window.press("paste", cell, text="A\nB")["refusal"]
     window.look()
@@ -124,7 +124,7 @@ def test_a_cell_without_a_place_for_notes_keeps_its_words(ann):
 
 
 def test_a_curl_command_becomes_an_operation_wherever_it_is_pasted(ann):
-    reply = run_command(browse(ann), "add", f"{CONTRACT}.operations", CURL)
+    reply = run_command(sign_in(ann), "add", f"{CONTRACT}.operations", CURL)
     assert reply["message"] == "Credentials were left out: Authorization."
     OpenBlock(ann, f"{CONTRACT}.operations[create-payment]").save({"contracts.0.operations.0.path": CURL})
     operations = load_revision().record.contracts[0].operations
@@ -134,7 +134,7 @@ def test_a_curl_command_becomes_an_operation_wherever_it_is_pasted(ann):
 
 def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
     envelope = {"specversion": "1.0", "type": "com.example.refund.paid.v1", "source": "/r", "id": "1", "data": {"a": 1}}
-    block = OpenBlock(ann, run_command(browse(ann), "add", "events", json.dumps(envelope, indent=2))["opens"])
+    block = OpenBlock(ann, run_command(sign_in(ann), "add", "events", json.dumps(envelope, indent=2))["opens"])
     assert "Valid against its schema" in block.save(act=block.html.find(string="Derive a schema").parent["value"]).text
     [event] = load_revision().record.events
     assert (event.name, event.source, json.loads(event.example)) == ("refund.paid", "/r", envelope)
@@ -142,7 +142,7 @@ def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
 
 
 def test_cells_become_a_table_in_a_note(ann):
-    block = OpenBlock(ann, run_command(browse(ann), "add", "notes", "events")["opens"])
+    block = OpenBlock(ann, run_command(sign_in(ann), "add", "notes", "events")["opens"])
     block.save({"notes.0.text": 'Mapping:\r\nOurs\tTheirs\r\na|b\t"two\nlines"\r\n```\nx\ty\nx\ty\n```'})
     note = parse(block.client.get(DESIGN).content).find(id="note-1")
     assert [cell.text for cell in note.select("th, td")] == ["Ours", "Theirs", "a|b", "two lines"]

@@ -7,7 +7,7 @@ from registry.models import System, Team
 from registry.services.authoring import integrations
 from registry.services.review import submitting, threads
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
 
@@ -49,7 +49,7 @@ def test_design_and_its_blocks(draft, ann, cora):
 
 
 def test_review(draft, ann, cora):
-    client, limit = browse(cora), QueryLimit(45)
+    client, limit = sign_in(cora), QueryLimit(45)
     for row_count in (1, 8):
         revision = create_draft(row_count, ann, cora)
         submitting.submit(revision, by=ann, if_match=revision.etag, change_note="First.", justification="As agreed.")

@@ -7,7 +7,7 @@ from bs4 import BeautifulSoup
 
 from registry.design.record import SECTIONS, documents
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases
 
@@ -27,7 +27,7 @@ def read_block(block):
 @pytest.mark.parametrize("section", SECTIONS)
 def test_no_edit_leaves_a_part_of_the_page_out_of_date(section, draft, ann):
     revisions.save(draft, build_full_document(), by=ann, if_match=draft.etag)
-    window, stale_parts = Window(browse(ann)), {}
+    window, stale_parts = Window(sign_in(ann)), {}
     page = BeautifulSoup(window.client.get(DESIGN).text, "lxml")
     fresh_parts = read_parts(page)
     cases = [case for case in list_cases() if case.address.startswith(f"{section}.")]
@@ -51,7 +51,7 @@ def test_no_edit_leaves_a_part_of_the_page_out_of_date(section, draft, ann):
 
 
 def test_an_edit_draws_its_block_and_the_blocks_whose_findings_it_changes(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     page = parse(window.client.get(DESIGN).content)
     remarks = {block["data-block"]: block["data-remarks"] for block in page.select("[data-remarks]")}
     window.type("contracts.0.policy.retry.attempt_timeout_ms", "9 s")

@@ -13,7 +13,7 @@ from registry.models import Comment
 from registry.services.authoring import revisions
 from registry.services.review import proposals
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision, run_command
 
 CONTRACT = "contracts[payments-api]"
@@ -42,7 +42,7 @@ class Author:
     """Edits the draft, and remembers what it meant. The draft begins with a plain yes, as the API gives it."""
 
     def __init__(self, person, reviewer):
-        self.person, self.client, self.reviewer = person, browse(person), browse(reviewer)
+        self.person, self.client, self.reviewer = person, sign_in(person), sign_in(reviewer)
         self.answer, self.retries, self.listed, self.allowed = "Yes", 2, [], set()
 
     def choose(self, answer, is_suggested=False):

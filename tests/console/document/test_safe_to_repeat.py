@@ -6,7 +6,7 @@ from registry.design.record import DesignRecord
 from registry.design.rules import check
 from registry.models import Review
 from registry.services.authoring import revisions
-from tests.console.browsing import browse, form
+from tests.console.browsing import form, sign_in
 from tests.console.document.blocks import (
     DESIGN,
     SLUG,
@@ -64,7 +64,7 @@ def test_each_answer_is_stored_without_an_error_and_heads_the_review(
     assert [finding.code for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
     url = f"/integrations/{SLUG}/submit/"
     client.post(url, form(client.get(url), "submit"))
-    summary = parse(browse(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
+    summary = parse(sign_in(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
     assert f"Is a write safe to repeat? {sentence}" in read_text(summary)
 
 
@@ -86,7 +86,7 @@ def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, 
     sign(Review.objects.get())
     Window(client).type("contracts.0.idempotency_header", "X-Once")
     client.post(url, form(client.get(url), "submit") | {"change_note": "A key.", "justification": "Agreed."})
-    summary = parse(browse(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
+    summary = parse(sign_in(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
     assert "Is a write safe to repeat? Yes, with the header X-Once" in read_text(summary)
 
 

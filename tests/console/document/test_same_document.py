@@ -16,7 +16,7 @@ from registry.design.record import documents
 from registry.formats.importers import read
 from registry.models import System
 from registry.services.authoring import revisions
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text
 from tests.full_record import FULL
 from tests.programs import find_program
@@ -43,14 +43,14 @@ def page(draft, ann, cora):
 
 
 def read_page(reader):
-    page = parse(browse(reader).get(DESIGN).content).find(id="document")
+    page = parse(sign_in(reader).get(DESIGN).content).find(id="document")
     for element in page.select(".no-print, .print-only, .visually-hidden, svg, #descriptions"):
         element.extract()
     return page
 
 
 def download(name, reader):
-    response = browse(reader).get(f"/integrations/{SLUG}/exports/{name}/")
+    response = sign_in(reader).get(f"/integrations/{SLUG}/exports/{name}/")
     assert response.status_code == 200
     return response.content
 

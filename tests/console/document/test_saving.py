@@ -10,7 +10,7 @@ from registry.models import Event
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import (
     DESIGN,
     SCRIPT,
@@ -57,7 +57,7 @@ def test_an_unreadable_value_moves_with_its_row(draft, ann):
 
 
 def test_a_new_row_is_saved_with_its_first_value_and_goes_with_its_last(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     cell = {"place": "contracts.~0.errors.~mine.status", "row_above": "contracts.~0.errors.~0", "is_new_row": True}
     for typed, second_status in (("", "401"), ("402", "402"), ("", "401"), ("403", "403")):
         assert window.send(texts=[cell | {"text": typed}])["unsaved"] == []
@@ -93,7 +93,7 @@ def test_a_row_is_edited_while_someone_deletes_the_one_above(ann, ben, open_bloc
 
 
 def test_a_page_that_missed_its_answers_does_not_clash_with_itself(draft, ann):
-    window, other_window = Window(browse(ann)), Window(browse(ann))
+    window, other_window = Window(sign_in(ann)), Window(sign_in(ann))
     window.type("sla.rto", "1 hour")
     window.type("sla.rto", "2 hours")
     [clash] = other_window.type("sla.rto", "3 hours")["unsaved"]
@@ -101,15 +101,15 @@ def test_a_page_that_missed_its_answers_does_not_clash_with_itself(draft, ann):
 
 
 def test_an_edit_that_is_sent_twice_is_applied_once(draft, ann):
-    window = Window(browse(ann))
+    window = Window(sign_in(ann))
     first, second = (window.press("add", "events", text="order.PAID", key="same") for _ in range(2))
     assert (first, len(load_revision().record.events)) == (second, 1)
 
 
 @pytest.mark.parametrize(("verb", "address"), [("delete", "contracts.0"), ("paste", "contracts.0.errors.0.code")])
 def test_nobody_deletes_or_overwrites_what_they_have_not_seen(ann, ben, verb, address):
-    mine = Window(browse(ann))
-    Window(browse(ben)).type("contracts.0.errors.1.code", "BENS")
+    mine = Window(sign_in(ann))
+    Window(sign_in(ben)).type("contracts.0.errors.1.code", "BENS")
     assert "Ben Osei changed" in mine.press(verb, address, text="A\nB")["refusal"]
     assert load_contract().errors[1].code == "BENS"
     mine.look()
@@ -118,7 +118,7 @@ def test_nobody_deletes_or_overwrites_what_they_have_not_seen(ann, ben, verb, ad
 
 
 def test_a_block_is_found_after_a_move_and_a_rename(ann, ben):
-    run_command(browse(ben), "add", f"{CONTRACT}.operations", "GET /payments")
+    run_command(sign_in(ben), "add", f"{CONTRACT}.operations", "GET /payments")
     mine = OpenBlock(ann, OPERATION)
     OpenBlock(ben, OPERATION).save(act="down:contracts.0.operations.0")
     OpenBlock(ben, CONTRACT).save({"contracts.0.name": "cards"})
@@ -132,7 +132,7 @@ def test_a_block_is_found_after_a_move_and_a_rename(ann, ben):
 def test_text_for_a_deleted_block_stays_and_goes_nowhere_else(ann, ben, successor):
     mine = PlainForm(ann, OPERATION)
     OpenBlock(ben, OPERATION).save(act="delete:contracts.0.operations.0")
-    run_command(browse(ben), "add", f"{CONTRACT}.operations", successor)
+    run_command(sign_in(ben), "add", f"{CONTRACT}.operations", successor)
     mine.save({"contracts.0.operations.0.summary": "Mine."})
     assert "Not saved. Ben Osei deleted this operation. Mine." in mine.text
     assert "Mine." not in str(load_revision().document)
@@ -160,7 +160,7 @@ def test_a_form_that_is_incomplete_or_of_another_record_changes_nothing(draft, a
     integrations.create(name="Other", slug="other", by=ann)
     for base in ("", "forged", PlainForm(ann, "sla", slug="other").fields["base"]):
         for action in ("save", "edits"):
-            response = browse(ann).post(f"{DESIGN}{action}/", {"sla.rto": "1h", "base": base})
+            response = sign_in(ann).post(f"{DESIGN}{action}/", {"sla.rto": "1h", "base": base})
             assert response.status_code == 400
     assert load_revision().etag == draft.etag
 
@@ -169,14 +169,14 @@ def test_a_form_that_is_incomplete_or_of_another_record_changes_nothing(draft, a
 @pytest.mark.parametrize("action", ["save", "add", "insert", "repair", "take", "undo", "redo", "edits", "restore"])
 def test_only_an_architect_writes(draft, ann, cora, action):
     fields = PlainForm(ann, "sla").fields | {"sla.rto": "1h", "at": "events", "text": "a.B"}
-    assert browse(cora).post(f"{DESIGN}{action}/", fields).status_code == 403
+    assert sign_in(cora).post(f"{DESIGN}{action}/", fields).status_code == 403
     assert load_revision().etag == draft.etag
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("odd", ["\x00", "9" * 5_000, "<script>", "²", "a\nb", ",", "curl '", "{"], ids=range(8))
 def test_odd_text_never_breaks_a_block(draft, ann, odd):
-    client = browse(ann)
+    client = sign_in(ann)
     for line in parse(client.get(DESIGN).content).select("[data-command] [name=at][value]"):
         assert Window(client).post([{"verb": "add", "place": line["value"], "text": odd}]).status_code == 200
     for pointer in ("parties", "sla", OPERATION, f"{CONTRACT}.policy.retry", "monitoring.metrics", "topics"):
@@ -190,7 +190,7 @@ def test_odd_text_never_breaks_a_block(draft, ann, odd):
 
 
 def test_a_plain_form_goes_back_to_its_block(draft, ann):
-    client = browse(ann)
+    client = sign_in(ann)
     page = client.get(DESIGN, {"edit": "sla.support_hours"})
     assert parse(page.content).select_one("details[open] [autofocus]")["name"] == "sla.support_hours"
     response = client.post(f"{DESIGN}save/", form(page, "form-sla") | {"sla.rto": "1h", "act": "done"})
@@ -202,16 +202,16 @@ def test_a_plain_form_goes_back_to_its_block(draft, ann):
     [("", ""), ("contracts/", "#contracts"), ("sla/?at=sla.rto", "?edit=sla.rto"), ("rename/", "")],
 )
 def test_the_addresses_of_the_chapter_forms_redirect(draft, ann, address, target):
-    assert browse(ann).get(f"/integrations/orders-to-payments/edit/{address}")["Location"] == DESIGN + target
+    assert sign_in(ann).get(f"/integrations/orders-to-payments/edit/{address}")["Location"] == DESIGN + target
 
 
 def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
     operations = [{"name": f"get-{number}", "method": "GET", "path": f"/things/{number}"} for number in range(200)]
     revisions.save(draft, {"contracts": [{"name": "api", "operations": operations}]}, by=ann, if_match=draft.etag)
-    page = parse(browse(ann).get(DESIGN, {"show": "contracts[api].operations[get-7].path"}).content)
+    page = parse(sign_in(ann).get(DESIGN, {"show": "contracts[api].operations[get-7].path"}).content)
     assert len(page.select(".folded-line")) == 199
     assert page.find(id="contracts[api].operations[get-7].path").text == "/things/7"
-    assert "more than 200 items" in run_command(browse(ann), "add", "contracts[api].operations", "GET /x")["message"]
+    assert "more than 200 items" in run_command(sign_in(ann), "add", "contracts[api].operations", "GET /x")["message"]
 
 
 def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann):
@@ -238,7 +238,7 @@ def test_a_plain_form_keeps_an_unreadable_value_and_saves_the_others(draft, ann)
 @pytest.mark.slow
 @pytest.mark.parametrize("pointer", ["", "nonsense[", "contracts", "contracts[gone].policy"])
 def test_a_link_to_no_value_shows_the_document(draft, ann, pointer):
-    assert browse(ann).get(DESIGN, {"edit": pointer}).status_code == 200
+    assert sign_in(ann).get(DESIGN, {"edit": pointer}).status_code == 200
 
 
 def test_a_script_is_told_that_the_session_has_ended(client, draft):
@@ -249,7 +249,7 @@ def test_a_script_is_told_that_the_session_has_ended(client, draft):
 
 
 def test_a_chapter_form_from_before_an_upgrade_is_told_that_nothing_was_saved(draft, ann):
-    client, url = browse(ann), "/integrations/orders-to-payments/edit/sla/"
+    client, url = sign_in(ann), "/integrations/orders-to-payments/edit/sla/"
     assert client.post(f"{url}autosave/", {"sla.rto": "1h"}).json()["state"] == "refused"
     for action in ("open", "save", "undo"):
         assert "before an upgrade" in client.post(f"{DESIGN}{action}/", headers=SCRIPT).json()["message"]
@@ -260,7 +260,7 @@ def test_a_chapter_form_from_before_an_upgrade_is_told_that_nothing_was_saved(dr
 @pytest.mark.slow
 @pytest.mark.parametrize("url", [f"{DESIGN}save/", "/integrations/orders-to-payments/edit/yaml/"])
 def test_oversized_form_returns_413_with_a_message(draft, ann, url):
-    browser = browse(ann)
+    browser = sign_in(ann)
     for typed in ({"overview.purpose": "x" * 2_100_000}, {f"overview.{place}": "" for place in range(20_001)}):
         page = browser.post(url, typed)
         assert page.status_code == 413

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.delivery.shares import USUAL_BURST
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN
 from tests.registry.services.live.live_steps import approve_next
 
@@ -11,6 +11,6 @@ from tests.registry.services.live.live_steps import approve_next
 @pytest.mark.slow
 def test_the_document_shows_the_true_bound_of_a_shared_limit_per_second(approved, ann, sign):
     bound = f"the limit plus {USUAL_BURST} calls for each instance"
-    assert bound not in text(browse(ann).get(DESIGN))
+    assert bound not in text(sign_in(ann).get(DESIGN))
     approve_next(approved, ann, sign, lambda policy: policy["rate_limit"].update(shared_by_instances=True))
-    assert bound in text(browse(ann).get(DESIGN))
+    assert bound in text(sign_in(ann).get(DESIGN))

@@ -11,7 +11,7 @@ from registry.design.fields.specs import Spec, get_spec, get_specs
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.models import System
 from tests import landscape
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock, PlainForm, load_revision, read_text, run_command
 from tests.drafts import save_section
 
@@ -163,7 +163,7 @@ def test_only_a_block_with_systems_offers_their_names(draft, ann):
 @pytest.mark.parametrize("typed", ["Order Service, TILL", "order-service payment-service"])
 def test_systems_of_an_event_are_typed_by_name(draft, ann, typed):
     System.objects.filter(slug="payment-service").update(name="Till")
-    pointer = run_command(browse(ann), "add", "events", "paid")["opens"]
+    pointer = run_command(sign_in(ann), "add", "events", "paid")["opens"]
     OpenBlock(ann, pointer).save({"events.0.published_by": "Till", "events.0.consumed_by": typed})
     event = load_revision().record.events[0]
     assert (event.published_by, event.consumed_by) == ("payment-service", ("order-service", "payment-service"))

@@ -10,7 +10,7 @@ from console import buttons
 from console.urls import urlpatterns
 from server.places import PROJECT
 from tests.access import company
-from tests.console.browsing import browse, list_buttons
+from tests.console.browsing import list_buttons, sign_in
 
 CONSOLE = PROJECT / "console"
 FORM_READER = re.compile(r"\w*Form(\.read|\.build)?|form_class|cls|super\(\).__init__")
@@ -73,7 +73,7 @@ def test_no_page_has_another_status_for_invalid_forms():
 @pytest.mark.parametrize("kind", ["operator", "architect"])
 def test_every_invalid_form_is_a_400(kind):
     person, own_side, _ = company.set_up(kind)
-    client = browse(person)
+    client = sign_in(person)
     statuses, with_mistakes = {}, set()
     for pattern in urlpatterns:
         if pattern.name in CALLS_OTHER_SERVERS:

@@ -14,7 +14,7 @@ from registry.services.authoring import corrections, integrations
 from registry.services.catalog import entries
 from registry.services.dependents import DEPENDENTS
 from registry.services.review import reviews, threads
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.drafts import save_section
 
 PROPOSAL = "/integrations/orders-to-payments/discard/"
@@ -86,7 +86,7 @@ def count_rows():
 
 def delete_as_listed(root, url, by):
     """Delete in the console, check that the page and the event name each table that lost rows, and return the page."""
-    browser = browse(by)
+    browser = sign_in(by)
     page, counts = browser.get(url), count_rows()
     assert browser.post(url, form(page)).status_code == 302
     shrunk = {model.__name__ for model, count in count_rows().items() if count < counts[model]}
@@ -100,7 +100,7 @@ def delete_as_listed(root, url, by):
 
 
 def assert_blocked(kind, slug, by, *reasons):
-    browser, url = browse(by), f"/{kind}/{slug}/delete/"
+    browser, url = sign_in(by), f"/{kind}/{slug}/delete/"
     page, counts = browser.get(url), count_rows()
     assert "button is-danger" not in page.text
     refusal = browser.delete(f"/api/v1/{kind}/{slug}")
@@ -189,7 +189,7 @@ def test_revoked_tokens_and_name_rules_are_listed(qa, catalog, ada, root, url):
 def test_a_proposal_lists_its_open_review_and_then_its_signatures(review, ann, cora, sign):
     sign(review, "consumer_lead")
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-    assert "Withdraw the review first." in text(browse(ann).get(PROPOSAL))
+    assert "Withdraw the review first." in text(sign_in(ann).get(PROPOSAL))
     reviews.withdraw(review, by=ann, reason="Not needed")
     assert "Reviews of: 0.1 Signatures by: cora Comments by: cora" in delete_as_listed(
         models.Integration, PROPOSAL, ann
@@ -212,7 +212,7 @@ def rename(draft, by):
 @pytest.mark.parametrize("change", [save, comment, rename])
 def test_a_proposal_that_changed_since_the_page_was_opened_stays(draft, ann, change):
     comment(draft, ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.get(PROPOSAL)
     change(draft, ann)
     refusal = browser.post(PROPOSAL, form(page))
@@ -226,8 +226,8 @@ def test_the_api_keeps_a_proposal_with_a_newer_save(draft, ann):
     old_etag = draft.etag
     new_etag = save(draft, ann).etag
     for etag in (old_etag, f"W/{old_etag}"):
-        assert browse(ann).delete(PROPOSAL_API, headers={"If-Match": etag}).status_code == 412
-    assert browse(ann).delete(PROPOSAL_API, headers={"If-Match": new_etag}).status_code == 204
+        assert sign_in(ann).delete(PROPOSAL_API, headers={"If-Match": etag}).status_code == 412
+    assert sign_in(ann).delete(PROPOSAL_API, headers={"If-Match": new_etag}).status_code == 204
 
 
 @pytest.mark.slow
@@ -235,7 +235,7 @@ def test_the_api_keeps_a_proposal_with_a_newer_save(draft, ann):
 def test_an_entry_that_changed_since_the_page_was_opened_stays(catalog, ada, noun):
     save_entry = getattr(entries, f"save_{noun}")
     save_entry(slug="spare", name="Spare", by=ada)
-    browser, url = browse(ada), f"/{noun}s/spare/delete/"
+    browser, url = sign_in(ada), f"/{noun}s/spare/delete/"
     page = browser.get(url)
     save_entry(slug="spare", name="Needed", by=ada)
     assert "was changed after you opened this page" in text(browser.post(url, form(page)))

@@ -3,7 +3,7 @@
 import pytest
 from bs4 import BeautifulSoup
 
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 SLUG = "/integrations/orders-to-payments"
 
@@ -22,7 +22,7 @@ SLUG = "/integrations/orders-to-payments"
     ],
 )
 def test_the_summary_comes_first_and_links_each_field(approved, ann, ada, username, url, fields, label):
-    browser = browse({"ann": ann, "ada": ada}[username])
+    browser = sign_in({"ann": ann, "ada": ada}[username])
     assert b'id="refusals"' not in browser.get(url).content
     page = BeautifulSoup(browser.post(url, fields).content, "lxml")
     summary = page.select_one("#flashes + #refusals")
@@ -38,12 +38,12 @@ def test_the_summary_comes_first_and_links_each_field(approved, ann, ada, userna
 
 
 def test_deactivating_a_person_first_lists_what_depends_on_them(review, ada, paul, zoe):
-    page = text(browse(ada).get(f"/people/{paul.pk}/"))
+    page = text(sign_in(ada).get(f"/people/{paul.pk}/"))
     assert "The only lead of Payments." in page
     assert "Asked to sign: Orders to payments" in page
-    assert "The last person among the approvers." in text(browse(ada).get(f"/people/{zoe.pk}/"))
+    assert "The last person among the approvers." in text(sign_in(ada).get(f"/people/{zoe.pk}/"))
 
 
 def test_the_menu_says_how_to_delete_an_integration_in_its_first_review(review, ann):
-    menu = BeautifulSoup(browse(ann).get(f"{SLUG}/").content, "lxml").select(".page-head .menu-panel a")
+    menu = BeautifulSoup(sign_in(ann).get(f"{SLUG}/").content, "lxml").select(".page-head .menu-panel a")
     assert (menu[-1].text, menu[-1]["href"]) == ("To delete it, withdraw its review", f"{SLUG}/review/")

@@ -15,7 +15,7 @@ from registry.models import DeadLetter, Environment, Integration, Person, Review
 from registry.services.authoring import integrations
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import background, landscape, letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
@@ -136,12 +136,12 @@ def test_news_is_no_task_and_needs_no_dismissing(
     threads.resolve(Thread.objects.get(), by=cora)
     sign(review)
     for is_new in (True, False):
-        assert not browse(ann).get("/notices/count/").content.strip()
+        assert not sign_in(ann).get("/notices/count/").content.strip()
         page = get_home_page(ann)
         [row] = page.context["news"]
         assert (row.title, row.is_new, page.context["tasks"]) == ("Approved: Orders to payments 1.0", is_new, [])
         assert "Dismiss" not in text(page)
-    assert row.title in text(browse(ann).get("/?show=earlier"))
+    assert row.title in text(sign_in(ann).get("/?show=earlier"))
 
 
 def test_own_actions_do_not_appear_as_changes(review: Review, cora: Person) -> None:
@@ -230,5 +230,5 @@ def test_signers_see_the_author_and_author_sees_signature_count(review, sign, an
 
 def test_badge_counts_the_tasks_before_and_after_a_visit(review: Review, cora: Person) -> None:
     for _ in range(2):
-        assert b">1<span" in browse(cora).get("/notices/count/").content
+        assert b">1<span" in sign_in(cora).get("/notices/count/").content
         assert len(get_home_page(cora).context["tasks"]) == 1

@@ -13,7 +13,7 @@ from registry.models import ApprovalRule, Comment, Person, Review, Revision, Sig
 from registry.services.accounts import delegations
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape
-from tests.console.browsing import markup
+from tests.console.browsing import markup, sign_in
 from tests.console.document.blocks import parse
 from tests.drafts import save_section
 
@@ -29,12 +29,6 @@ def _no_tries_so_far() -> None:
 @pytest.fixture
 def by_cora(client: Client, cora: Person) -> Client:
     client.force_login(cora)
-    return client
-
-
-def sign_in(person: Person) -> Client:
-    client = Client()
-    client.force_login(person)
     return client
 
 

@@ -15,7 +15,7 @@ from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import sampling
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 from tests.reporting import report_minutes
 from tests.telemetry import Calls, observe
@@ -51,7 +51,7 @@ def report(approved):
 
 
 def load_charts(person, integration, **params):
-    return browse(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
+    return sign_in(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
 
 
 @pytest.mark.slow
@@ -74,7 +74,7 @@ def test_each_period_has_a_fixed_number_of_points_and_queries(approved, ann, rep
     for name in "abc":
         report(0, 10, breaker="open", instance=name)
     assert HealthPoint.objects.count() == 3
-    client = browse(ann)
+    client = sign_in(ann)
     with QueryLimit(10):
         charts = client.get(reverse("chart-data", args=[approved.slug]), {"format": "json", "period": period}).json()
     assert len(charts["times"]) == length
@@ -95,14 +95,14 @@ def test_old_points_are_deleted(report):
 
 def test_the_table_has_the_values_of_the_charts(approved, ann, report):
     url = reverse("chart-data", args=[approved.slug])
-    assert "No data in this period." in text(browse(ann).get(url))
+    assert "No data in this period." in text(sign_in(ann).get(url))
     report(2, 100)
     report(1, 300, 10)
-    assert "200.0 5.0 100 75" in text(browse(ann).get(url))
+    assert "200.0 5.0 100 75" in text(sign_in(ann).get(url))
 
 
 def test_the_overview_says_what_needs_attention(approved, ann, report):
-    client, url = browse(ann), reverse("integration", args=[approved.slug])
+    client, url = sign_in(ann), reverse("integration", args=[approved.slug])
     assert "No service is connected yet." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
@@ -114,7 +114,7 @@ def test_the_overview_says_what_needs_attention(approved, ann, report):
 
 
 def test_only_what_is_measured_has_a_chart_and_one_sentence_names_the_rest(approved, ann, report):
-    client, url = browse(ann), reverse("integration", args=[approved.slug])
+    client, url = sign_in(ann), reverse("integration", args=[approved.slug])
     page = client.get(url)
     assert "Nothing was measured in this period. Connect a service" in text(page)
     assert b"<figure" not in page.content
@@ -132,14 +132,14 @@ def test_only_what_is_measured_has_a_chart_and_one_sentence_names_the_rest(appro
 
 def test_systems_appear_by_their_current_names(approved, ann):
     System.objects.filter(slug="order-service").update(name="Order desk")
-    page = text(browse(ann).get(reverse("integration", args=[approved.slug])))
+    page = text(sign_in(ann).get(reverse("integration", args=[approved.slug])))
     assert "Consumer · Order desk" in page
     assert "Order desk consumer, team Checkout" in page
     assert "order-service" not in page
 
 
 def test_lists_show_the_error_rate(approved, ann, report):
-    client = browse(ann)
+    client = sign_in(ann)
     assert "No data" in text(client.get("/integrations/?columns=state,health"))
     report(3, 100)
     assert "Live 0 %" in text(client.get("/integrations/?columns=state,health"))
@@ -148,7 +148,7 @@ def test_lists_show_the_error_rate(approved, ann, report):
 
 
 def test_an_address_with_a_version_still_opens_the_document(approved, ann):
-    page = browse(ann).get(reverse("integration", args=[approved.slug]), {"revision": "1.0"})
+    page = sign_in(ann).get(reverse("integration", args=[approved.slug]), {"revision": "1.0"})
     assert "Document history" in text(page)
 
 
@@ -185,11 +185,11 @@ def test_a_policy_without_a_timeout_says_so_instead_of_drawing():
 
 def test_the_override_form_draws_the_typed_policy_beside_the_served_one(approved, oncall, mallory):
     url = reverse("override-picture", args=[approved.slug], query={"environment": "production"})
-    page = text(browse(oncall).post(url, {"retry.max_retries": "0"}))
+    page = text(sign_in(oncall).post(url, {"retry.max_retries": "0"}))
     assert "Now. Worst case:" in page
     assert "With the override. Worst case: 1 attempt in" in page
-    assert "With the override" not in text(browse(oncall).post(url, {"retry.max_retries": "many"}))
-    assert browse(mallory).post(url).status_code == 403
+    assert "With the override" not in text(sign_in(oncall).post(url, {"retry.max_retries": "many"}))
+    assert sign_in(mallory).post(url).status_code == 403
 
 
 def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
@@ -222,19 +222,19 @@ def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(
     observe(Calls(failure_share=observed_share))
     report(*reported)
     for url in (reverse("integration", args=[approved.slug]), "/problems/"):
-        page = text(browse(ann).get(url))
+        page = text(sign_in(ann).get(url))
         assert figure in page and ("fail in Production" in page) == bool(figure)
 
 
 def test_a_healthy_environment_hides_no_outage(approved, ann):
     report_minutes((110, 0, "closed"))
     report_minutes((90, 90, "closed"), environment="staging")
-    assert [card.outage.environment.slug for card in browse(ann).get("/problems/").context["cards"]] == ["staging"]
+    assert [card.outage.environment.slug for card in sign_in(ann).get("/problems/").context["cards"]] == ["staging"]
 
 
 def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):
     report(0, 4, 1)
-    page = text(browse(ann).get(reverse("integration", args=[approved.slug])))
+    page = text(sign_in(ann).get(reverse("integration", args=[approved.slug])))
     assert "Calls 4 calls" in page and "Error rate 1 of 4 calls failed" in page and "fail in Production" not in page
     for period in ("hour", "day"):
         assert list(filter(None, load_charts(ann, approved, period=period)["series"]["error_percent"])) == [25]
@@ -244,7 +244,7 @@ def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):
 @pytest.mark.parametrize("is_reporting", [True, False])
 def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, report, is_reporting):
     report(0 if is_reporting else 3, 10)
-    client = browse(oncall)
+    client = sign_in(oncall)
     for action in ("stop-retries", "open-breaker"):
         assert ("No instance reports" in text(client.get(reverse(action, args=[approved.slug])))) != is_reporting
         page = text(client.post(reverse(action, args=[approved.slug]), {"reason": "Down"}, follow=True))
@@ -255,6 +255,6 @@ def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, r
 
 def test_who_to_call_names_an_owner_that_the_design_does_not(approved, ann):
     address = reverse("integration", args=[approved.slug])
-    assert "The record says" not in text(browse(ann).get(address))
+    assert "The record says" not in text(sign_in(ann).get(address))
     System.objects.filter(slug="payment-service").update(team=System.objects.get(slug="order-service").team)
-    assert text(browse(ann).get(address)).count("team Checkout No contact is stated. The record says: payments") == 1
+    assert text(sign_in(ann).get(address)).count("team Checkout No contact is stated. The record says: payments") == 1

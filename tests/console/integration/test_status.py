@@ -3,12 +3,12 @@
 from django.utils.html import strip_tags
 
 from tests import landscape
-from tests.console.browsing import browse, markup
+from tests.console.browsing import markup, sign_in
 from tests.registry.services.review.signing_steps import submit
 
 
 def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
-    browser = browse(ann)
+    browser = sign_in(ann)
 
     def check(header, state):
         assert header in strip_tags(markup(browser.get("/integrations/orders-to-payments/changes/")))

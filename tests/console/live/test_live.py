@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 from django.utils.html import escape
@@ -18,22 +17,13 @@ from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from tests import landscape
-from tests.console.browsing import form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import PATCH, approve_next
 from tests.states import shared_fixture
 
 SLUG = "orders-to-payments"
 LIVE = f"/integrations/{SLUG}/live/"
-
-
-@pytest.fixture
-def browse(client: Client) -> Any:
-    def sign_in(person: Person) -> Client:
-        client.force_login(person)
-        return client
-
-    return sign_in
 
 
 @pytest.fixture
@@ -64,14 +54,14 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Rev
 
 
 @pytest.mark.slow
-def test_board_shows_each_instance_status(send_report: Any, second: Revision, browse: Any, mallory: Person) -> None:
+def test_board_shows_each_instance_status(send_report: Any, second: Revision, mallory: Person) -> None:
     send_report("a", release=2, content_hash=second.content_hash)
     send_report("b", release=1)
     send_report("c", release=1, refused=Refusal(2, "total_ms is odd"))
     send_report("d", timedelta(minutes=4), release=2)
     send_report("e")
     send_report("f", release=2, content_hash="0" * 64)
-    page = browse(mallory).get(LIVE)
+    page = sign_in(mallory).get(LIVE)
     page_text = text(page)
     for expected in (
         "Behind still on release 1 for",
@@ -83,39 +73,39 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, br
     ):
         assert " ".join(expected.split()) in page_text.replace("\xa0", " "), expected
     counts = "1 refused, 1 with other content, 1 behind, 1 silent, 1 unknown, 1 up to date"
-    assert counts in text(browse(mallory).get("/problems/"))
+    assert counts in text(sign_in(mallory).get("/problems/"))
 
 
-def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, browse: Any, ann: Person) -> None:
+def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, ann: Person) -> None:
     breaker = Breaker("open", datetime.now(UTC) - timedelta(minutes=5))
     counted = Counters(calls=120, failures=30)
     send_report("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
-    page = browse(ann).get(LIVE).content.decode()
+    page = sign_in(ann).get(LIVE).content.decode()
     assert "/charts/" not in page
     assert "Breaker open" in page
     assert "style=" not in page.split("<main")[1]
 
 
 @pytest.mark.slow
-def test_a_contract_without_a_breaker_shows_none(send_report, browse, approved, ann, sign):
+def test_a_contract_without_a_breaker_shows_none(send_report, approved, ann, sign):
     breaker = Breaker("closed", datetime.now(UTC))
     send_report("a", release=1, counters={"payments-api": Counters(calls=120)}, breakers={"payments-api": breaker})
-    assert "Breaker closed" in text(browse(ann).get(LIVE))
+    assert "Breaker closed" in text(sign_in(ann).get(LIVE))
     approve_next(approved, ann, sign, lambda policy: policy.pop("circuit_breaker"))
-    page = text(browse(ann).get(LIVE))
+    page = text(sign_in(ann).get(LIVE))
     assert "Breaker closed" not in page and "last hour" in page
 
 
-def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any, ann: Person) -> None:
+def test_htmx_request_returns_only_the_board(approved: Integration, ann: Person) -> None:
     for address in (LIVE, "/problems/"):
-        part = browse(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
+        part = sign_in(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
         assert re.match(r'\s*<div[^>]*\sid="board"', part)
         assert "<main" not in part
 
 
 @pytest.mark.slow
-def test_board_query_count_is_constant(send_report: Any, browse: Any, ann: Person) -> None:
-    client = browse(ann)
+def test_board_query_count_is_constant(send_report: Any, ann: Person) -> None:
+    client = sign_in(ann)
     send_report("first", release=1)
     limit = QueryLimit(25)
     with limit:
@@ -128,9 +118,9 @@ def test_board_query_count_is_constant(send_report: Any, browse: Any, ann: Perso
 
 
 def test_an_override_is_marked_at_its_values_and_ended_beside_them(
-    approved: Integration, catalog: landscape.Catalog, browse: Any, oncall: Person
+    approved: Integration, catalog: landscape.Catalog, oncall: Person
 ) -> None:
-    client = browse(oncall)
+    client = sign_in(oncall)
     assert "overridden, was" not in text(client.get(LIVE))
     override = overrides.begin(approved, catalog.environments["production"], patch=PATCH, reason="x", by=oncall)
     page = client.get(LIVE)
@@ -143,25 +133,23 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("seen", "reloads"), [(1, True), (2, False)])
-def test_the_page_reloads_when_other_settings_go_live(
-    second: Revision, browse: Any, ann: Person, seen: int, reloads: bool
-) -> None:
-    response = browse(ann).get(LIVE, {"seen": seen}, headers={"HX-Request": "true", "HX-Target": "board"})
+def test_the_page_reloads_when_other_settings_go_live(second: Revision, ann: Person, seen: int, reloads: bool) -> None:
+    response = sign_in(ann).get(LIVE, {"seen": seen}, headers={"HX-Request": "true", "HX-Target": "board"})
     assert ("HX-Refresh" in response.headers) == reloads
 
 
 @pytest.mark.slow
-def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, oncall, approved) -> None:
+def test_rollback_shows_the_values_that_an_override_hides(second, zoe, oncall, approved) -> None:
     patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
     overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
-    page = text(browse(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
+    page = text(sign_in(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
     assert "Total timeout 8 s 10 s" in page
     assert "override in Staging stays until" in page
 
 
 @pytest.mark.slow
-def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, approved: Integration) -> None:
-    client = browse(zoe)
+def test_rollback_requires_a_reason(second: Revision, zoe: Person, approved: Integration) -> None:
+    client = sign_in(zoe)
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     for start in (f"{LIVE}?environment=staging", reverse("changes", args=[SLUG])):
         assert f'href="{escape(address)}"' in client.get(start).content.decode()
@@ -185,12 +173,12 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
 
 @pytest.mark.slow
 def test_promotion_runs_now_or_is_scheduled_and_cancelled(
-    approved: Integration, second: Revision, browse: Any, zoe: Person, ada: Person
+    approved: Integration, second: Revision, zoe: Person, ada: Person
 ) -> None:
     later = catalogs.save_environment(
         slug="later", name="Later", position=9, promoted_from=Environment.objects.get(slug="production"), by=ada
     )
-    client = browse(zoe)
+    client = sign_in(zoe)
     assert "Promote 1.1…" in client.get(f"{LIVE}?environment=later").content.decode()
     address = f"{LIVE}release/?environment=later"
     form_data = form(client.get(address))
@@ -217,10 +205,8 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
 
 
 @pytest.mark.slow
-def test_on_call_override_is_shown_on_every_page(
-    approved: Integration, browse: Any, oncall: Person, zoe: Person
-) -> None:
-    client = browse(oncall)
+def test_on_call_override_is_shown_on_every_page(approved: Integration, oncall: Person, zoe: Person) -> None:
+    client = sign_in(oncall)
     address = f"{LIVE}override/?environment=production"
     form_data = form(client.get(address))
     assert (form_data["minutes"], form_data["retry.max_retries"]) == ("60", "2")
@@ -249,8 +235,8 @@ def test_on_call_override_is_shown_on_every_page(
     override.refresh_from_db()
     assert override.end_note == "Back"
     assert client.post(f"{LIVE}overrides/{override.pk}/", {"act": "review"}).status_code == 403
-    assert "and needs a review" in text(browse(zoe).get(LIVE))
-    response = browse(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
+    assert "and needs a review" in text(sign_in(zoe).get(LIVE))
+    response = sign_in(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
     assert "Override reviewed" in text(response)
 
 
@@ -270,9 +256,9 @@ def test_on_call_override_is_shown_on_every_page(
     ],
 )
 def test_user_without_rights_cannot_release_roll_back_or_override(
-    approved: Integration, browse: Any, mallory: Person, address: str, status: int
+    approved: Integration, mallory: Person, address: str, status: int
 ) -> None:
-    client = browse(mallory)
+    client = sign_in(mallory)
     assert client.get(LIVE + address).status_code == status
     if status == 403:
         assert client.post(LIVE + address, {"reason": "x", "minutes": "60"}).status_code == 403
@@ -280,11 +266,11 @@ def test_user_without_rights_cannot_release_roll_back_or_override(
 
 @pytest.mark.slow
 def test_release_diff_shows_changes_from_the_previous_release(
-    approved: Integration, second: Revision, browse: Any, ann: Person, oncall: Person
+    approved: Integration, second: Revision, ann: Person, oncall: Person
 ) -> None:
     production = Environment.objects.get(slug="production")
     overrides.begin(approved, production, patch=PATCH, reason="x", by=oncall)
-    client = browse(ann)
+    client = sign_in(ann)
     first = client.get(reverse("releases-diff", args=[SLUG]) + "?environment=production&to=2")
     assert "10 s" in text(first)
     assert "9 s" in text(first)
@@ -295,16 +281,16 @@ def test_release_diff_shows_changes_from_the_previous_release(
     assert releases.get_in_force(approved, production) is not None
 
 
-def test_a_release_is_checked_before_it_is_made(approved: Integration, browse: Any, ann: Person, zoe: Person) -> None:
+def test_a_release_is_checked_before_it_is_made(approved: Integration, ann: Person, zoe: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     address = reverse("release", args=[SLUG])
-    page = browse(zoe).get(f"{address}?environment=production&version={draft.version}").content.decode()
+    page = sign_in(zoe).get(f"{address}?environment=production&version={draft.version}").content.decode()
     assert page.count('class="is-bad"') == 1
     assert "Version 1.1 is not approved." in page
 
 
-def test_administrator_sets_the_promotion_source(approved: Integration, browse: Any, ada: Person) -> None:
-    client = browse(ada)
+def test_administrator_sets_the_promotion_source(approved: Integration, ada: Person) -> None:
+    client = sign_in(ada)
     address = "/environments/production/edit/"
     form_data = form(client.get(address))
     staging = Environment.objects.get(slug="staging")
@@ -331,27 +317,27 @@ def with_newer_settings(just_now: None, approved: Integration, ann: Person, sign
 
 @pytest.mark.slow
 def test_board_says_which_instances_ignore_which_setting(
-    send_report: Any, with_newer_settings: None, browse: Any, ann: Person
+    send_report: Any, with_newer_settings: None, ann: Person
 ) -> None:
     send_report("old", release=2)
     send_report("older", release=2)
     send_report("partial", features="operations", release=2)
     shares = {"payments-api": ShareRequest(600, share_ppm=465_000)}
     send_report("new", features="operations, shared-limits", release=2, shares=shares)
-    page = text(browse(ann).get(LIVE))
+    page = text(sign_in(ann).get(LIVE))
     assert "2 instances ignore operation policies and shared limits. 1 instance ignores shared limits." in page
     assert page.count("Ignores") == 3
     assert "Ignores operation policies and shared limits." in page
     assert "46.5 % of the limits of payments-api" in page and "without the registry" not in page
     shares = {"payments-api": ShareRequest(600, share_ppm=5_000)}
     send_report("new", features="operations, shared-limits", release=2, shares=shares)
-    assert "Only 3.0 calls a minute without the registry." in text(browse(ann).get(LIVE))
+    assert "Only 3.0 calls a minute without the registry." in text(sign_in(ann).get(LIVE))
 
 
 @pytest.mark.slow
-def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, oncall: Person) -> None:
+def test_one_operation_is_overridden(with_newer_settings: None, oncall: Person) -> None:
     address = f"{reverse('override-new', args=[SLUG])}?environment=production&operation=export"
-    client = browse(oncall)
+    client = sign_in(oncall)
     assert form(client.get(address))["timeouts.total_ms"] == "60000"
     client.post(address, {"timeouts.total_ms": "90000", "reason": "A large export", "minutes": "60"})
     operations = {"export": {"timeouts": {"total_ms": 90_000}}}
@@ -359,15 +345,15 @@ def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, onc
     assert "payments-api, export" in text(client.get(reverse("override", args=[SLUG, Override.objects.get().pk])))
 
 
-def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: Any, browse: Any, ann: Person) -> None:
+def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: Any, ann: Person) -> None:
     def report_timeout(name: str, timeout_ms: int | None, ago: timedelta = timedelta()) -> None:
         send_report(name, ago, release=1, breakers={"payments-api": Breaker("closed", timezone.now(), timeout_ms)})
 
     report_timeout("patient", None)
     report_timeout("hasty", 300)
     report_timeout("stopped", 100, timedelta(hours=1))
-    page = text(browse(ann).get(LIVE))
+    page = text(sign_in(ann).get(LIVE))
     assert "A service keeps ending its calls to payments-api after 300 ms." in page
     assert page.count("Ends its calls") == 1
     report_timeout("hasty", None)
-    assert "its calls to" not in text(browse(ann).get(LIVE))
+    assert "its calls to" not in text(sign_in(ann).get(LIVE))

@@ -5,7 +5,7 @@ import pytest
 from registry.models import Release, Review
 from registry.services.live import overrides
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow
 
@@ -33,7 +33,7 @@ def test_the_signed_design_serves_what_the_override_did(approved, catalog, ann, 
     override = overrides.begin(approved, production, patch={"contracts": contracts}, reason="Slow", by=oncall)
     releases = Release.objects.filter(environment=production)
     overridden = releases.latest("number").settings["contracts"]
-    browser, live_url = browse(ann), f"/integrations/{approved.slug}/live/"
+    browser, live_url = sign_in(ann), f"/integrations/{approved.slug}/live/"
     assert "Make permanent" in text(browser.get(live_url))
     url = f"{live_url}change/?environment=production&override={override.pk}"
     page = browser.get(url).context
@@ -57,6 +57,6 @@ def test_the_signed_design_serves_what_the_override_did(approved, catalog, ann, 
 
 def test_a_forced_breaker_cannot_become_the_design(approved, ann, oncall):
     live_url = f"/integrations/{approved.slug}/live/"
-    browse(oncall).post(f"{live_url}open-breaker/", {"reason": "Down"})
-    page = text(browse(ann).get(live_url))
+    sign_in(oncall).post(f"{live_url}open-breaker/", {"reason": "Down"})
+    page = text(sign_in(ann).get(live_url))
     assert "Overridden by" in page and "Make permanent" not in page

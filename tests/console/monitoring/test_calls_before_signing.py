@@ -11,7 +11,7 @@ from registry.models import Integration, Person, Review, TrafficDay, TrafficMinu
 from registry.services.accounts import tokens
 from registry.services.monitoring import sampling
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, parse, start
 
 ADDRESS, SYSTEM, CONTRACT = f"/integrations/{SLUG}", "/systems/order-service/", f"{SLUG}-api"
@@ -50,7 +50,7 @@ def submit(author):
 
 def make_external(person):
     Person.objects.filter(pk=person.pk).update(is_external=True)
-    return browse(person)
+    return sign_in(person)
 
 
 def test_the_first_review_has_measured_values_and_keeps_them(report, ann, cora, paul, sign):
@@ -100,7 +100,7 @@ def test_calls_of_a_system_that_the_draft_does_not_name_are_not_its_calls(report
 def test_an_unknown_name_starts_a_record_that_has_its_calls(report, approved, ann, paul):
     counters = build_counters({25: 120})
     report(unserved={"shop-to-bank": {"bank": counters}}, integrations={SLUG: {"counters": {"typo": counters}}})
-    author = browse(ann)
+    author = sign_in(ann)
     page = author.get(SYSTEM)
     assert "shop-to-bank bank Production 120" in text(page) and "typo Production 120" in text(page)
     assert "Calls without a record" not in text(make_external(paul).get(SYSTEM))
@@ -121,7 +121,7 @@ def test_names_are_limited_and_expire(report, ann):
     for instance in "ab":
         report(instance=instance, unserved={f"{instance}-{number}": {"": counters} for number in range(MAX_NAMES - 1)})
     assert UnservedDay.objects.count() == MAX_NAMES
-    assert "Calls under further names aren't counted" in text(browse(ann).get(SYSTEM))
+    assert "Calls under further names aren't counted" in text(sign_in(ann).get(SYSTEM))
     sampling.take_snapshot(at=timezone.now() + timedelta(days=8))
     assert not UnservedDay.objects.exists()
 
@@ -130,7 +130,7 @@ def test_cumulative_buckets_are_left_out_with_a_reason(report, approved, ann):
     counters = {"calls": 1_000, "latency": {"buckets": [0] * 4 + [500] * 4 + [1_000] * 5, "sum_ms": 700_000}}
     [warning] = report(features="", integrations={SLUG: {"counters": {"payments-api": counters}}})["warnings"]
     assert "add up to more than its calls" in warning
-    assert "add up to more than its calls" in text(browse(ann).get(f"{ADDRESS}/live/"))
+    assert "add up to more than its calls" in text(sign_in(ann).get(f"{ADDRESS}/live/"))
     assert list(TrafficDay.objects.values_list("calls", "latency")) == [(1_000, [])]
 
 
@@ -147,7 +147,7 @@ def test_the_slowest_call_of_an_earlier_day_is_not_todays(report, approved):
 def test_an_outage_names_the_timeout_that_ended_the_calls(report, approved, oncall, hits, cause):
     counters = build_counters({}, {1_000: 50}, own_timeouts=hits, own_timeout_ms=900)
     report(integrations={SLUG: {"release": 1, "counters": {"payments-api": counters}}})
-    problems = text(browse(oncall).get("/problems/"))
+    problems = text(sign_in(oncall).get("/problems/"))
     assert f"Calls hit {cause}." in problems
     assert ("Wait longer Can't help" in problems) == bool(hits)
-    assert "beyond the service's own timeout of 900 ms" in text(browse(oncall).get(f"{ADDRESS}/live/wait-longer/"))
+    assert "beyond the service's own timeout of 900 ms" in text(sign_in(oncall).get(f"{ADDRESS}/live/wait-longer/"))

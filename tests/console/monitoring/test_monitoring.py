@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.landscape import Catalog
 
 PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
@@ -37,16 +37,16 @@ def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog,
             failures=15,
             rejected=10,
         )
-    part = text(browse(ann).get(PAGE))
+    part = text(sign_in(ann).get(PAGE))
     assert "Environment Calls in the last hour Of these, failed Staging 100 25 The error budget" in part
     assert "Nothing is measured in Local and Production." in part
 
 
 def test_a_browser_loads_the_checks_separately(approved: Integration, ann: Person) -> None:
-    overview = browse(ann).get(reverse("integration", args=[approved.slug]))
+    overview = sign_in(ann).get(reverse("integration", args=[approved.slug]))
     assert f'hx-get="{PAGE}"' in overview.content.decode()
     assert "Files for monitoring tools" not in text(overview)
-    part = browse(ann).get(PAGE, headers={"HX-Request": "true", "HX-Target": "monitoring"}).content.decode()
+    part = sign_in(ann).get(PAGE, headers={"HX-Request": "true", "HX-Target": "monitoring"}).content.decode()
     assert "Files for monitoring tools" in part
     assert "<main" not in part
 

@@ -7,7 +7,7 @@ from registry.services.authoring import corrections, revisions
 from registry.services.monitoring.observations import comparing, name_rules
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
 from tests.telemetry import SLOW, Calls, answer_with, observe, run_canned_server
@@ -28,8 +28,8 @@ def observed(approved):
 
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
-    assert "Calls are not observed" in text(browse(ann).get("/problems/"))
-    assert "to connect telemetry" in text(browse(ann).get(f"{PAYMENTS}/observations/", follow=True))
+    assert "Calls are not observed" in text(sign_in(ann).get("/problems/"))
+    assert "to connect telemetry" in text(sign_in(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 
 @pytest.mark.slow
@@ -46,7 +46,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
     ],
 )
 def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, expected):
-    browser = browse(ada)
+    browser = sign_in(ada)
     with QueryLimit(max_queries):
         page = browser.get(path)
     assert expected in text(page)
@@ -61,11 +61,11 @@ def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
         "/landscape/",
         f"/observations/{entry.pk}/names/provider/",
     ):
-        page = browse(ann).get(path).content.decode()
+        page = sign_in(ann).get(path).content.decode()
         assert "&lt;script&gt;" in page
         assert MARKUP not in page
-    assert browse(ann).get("/landscape/").content.count(b'is-undesigned" data-from') == 2
-    assert "Calls without a design" in text(browse(ann).get("/landscape/", {"selected": MARKUP}))
+    assert sign_in(ann).get("/landscape/").content.count(b'is-undesigned" data-from') == 2
+    assert "Calls without a design" in text(sign_in(ann).get("/landscape/", {"selected": MARKUP}))
 
 
 @pytest.mark.slow
@@ -75,11 +75,11 @@ def test_selected_entries_become_drafts_once(observed, ann, mallory):
         "consumer_team": "payments",
         "selected": [*Observation.objects.filter(state="undesigned").values_list("pk", flat=True), "x"],
     }
-    assert browse(mallory).post("/observations/decide/", selected).status_code == 403
-    assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
-    assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
+    assert sign_in(mallory).post("/observations/decide/", selected).status_code == 403
+    assert "2 of 2 drafted." in text(sign_in(ann).post("/observations/decide/", selected, follow=True))
+    assert "2 of 2 drafted." in text(sign_in(ann).post("/observations/decide/", selected, follow=True))
     assert Integration.objects.count() == 3
-    page = browse(ann).get("/problems/?source=undesigned")
+    page = sign_in(ann).get("/problems/?source=undesigned")
     assert b'href="/systems/cron/"' in page.content
     assert "which system is it" not in text(page) and "Is it" not in text(page)
 
@@ -92,7 +92,7 @@ def select_all():
 def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
     observe(*(Calls(caller, "tax api", 90) for caller in ("cron", "shop", "till")), minutes_ago=(2, 1, 0))
     first, *others = select_all()
-    browser, posted = browse(ann), {"draft": "", "consumer_team": "payments"}
+    browser, posted = sign_in(ann), {"draft": "", "consumer_team": "payments"}
     browser.post("/observations/decide/", posted | {"selected": first})
     comparing.compare()
     assert not set(others) & set(select_all())
@@ -107,7 +107,7 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
     posted = {action: "", "consumer_team": "payments", "selected": [*select_all(), 999_999]}
     name_rules.ignore("cron", by=ann)
     comparing.compare()
-    page = text(browse(ann).post("/observations/decide/", posted, follow=True))
+    page = text(sign_in(ann).post("/observations/decide/", posted, follow=True))
     assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
 
 
@@ -115,15 +115,15 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
 def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     ada.groups.add(landscape.get_group("lead-architects"))
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
-    assert "looks mistyped. Write Payments," in text(browse(ada).post("/observations/decide/", posted, follow=True))
-    page = browse(ada).post("/observations/decide/", posted | {"consumer_team": "Batch jobs"}, follow=True)
+    assert "looks mistyped. Write Payments," in text(sign_in(ada).post("/observations/decide/", posted, follow=True))
+    page = sign_in(ada).post("/observations/decide/", posted | {"consumer_team": "Batch jobs"}, follow=True)
     assert "Added to the catalog: team Batch jobs, system cron and system payments.example." in text(page)
 
 
 @pytest.mark.slow
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     keys = select_all()
-    browser, posted = browse(ann), {"submit": "", "selected": keys}
+    browser, posted = sign_in(ann), {"submit": "", "selected": keys}
     page = browser.post("/observations/decide/", posted, follow=True)
     assert text(page).count("of the providers” is missing") == 1 and page.context["selected_keys"] == set(keys)
     page = browser.post("/observations/decide/", posted | {"consumer_team": "payments"}, follow=True)
@@ -133,17 +133,17 @@ def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
 @pytest.mark.slow
 def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     entry = Observation.objects.get(consumer="cron")
-    browse(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
+    sign_in(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
     integration = Integration.objects.latest("pk")
-    overview = text(browse(ann).get(f"/integrations/{integration.slug}/"))
+    overview = text(sign_in(ann).get(f"/integrations/{integration.slug}/"))
     assert "Expected load: not stated. Usually 900 a minute" in overview
     corrections.delete(integration, by=ann)
-    assert "Not in force yet" not in text(browse(ann).get("/problems/?source=undesigned"))
+    assert "Not in force yet" not in text(sign_in(ann).get("/problems/?source=undesigned"))
 
 
 @pytest.mark.slow
 def test_ignoring_can_be_undone(observed, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.post("/observations/decide/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)
     assert "cron" not in text(page)
     browser.post("/observations/names/", {"undo": NameRule.objects.get(name="cron", callee="payments.example").pk})
@@ -153,31 +153,31 @@ def test_ignoring_can_be_undone(observed, ann):
 @pytest.mark.slow
 def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observed, ann, cora):
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
-    assert browse(cora).post(url).status_code == 403
-    editor = browse(ann).post(url, follow=True)
+    assert sign_in(cora).post(url).status_code == 403
+    editor = sign_in(ann).post(url, follow=True)
     assert "Production (telemetry) · 7 minutes of traffic" in text(editor)
     block, address = OpenBlock(ann, "contracts[payments-api].policy.timeouts"), "contracts.0.policy.timeouts.read_ms"
     proposed = block.fields[address]
     block.save({address: "1000"})
-    assert "had an attempt that took longer than 1 s" in text(browse(ann).get(f"{PAYMENTS}/submit/"))
+    assert "had an attempt that took longer than 1 s" in text(sign_in(ann).get(f"{PAYMENTS}/submit/"))
     block.save({address: proposed})
     draft = Revision.objects.latest("number")
     assert not [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note=draft.change_note, justification="Measured")
-    review = text(browse(cora).get(f"{PAYMENTS}/review/"))
+    review = text(sign_in(cora).get(f"{PAYMENTS}/review/"))
     assert "How long calls take payments-api · Production (telemetry)" in review
     assert "Timeout below the measured p99 in Production." in review
 
 
 @pytest.mark.slow
 def test_monitoring_names_its_source(observed, ann, without_triggers):
-    assert "Calls in the last hour" in text(browse(ann).get(f"{PAYMENTS}/?show=checks"))
-    assert browse(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
+    assert "Calls in the last hour" in text(sign_in(ann).get(f"{PAYMENTS}/?show=checks"))
+    assert sign_in(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
         "OpenTelemetry HTTP client"
     ]
     without_triggers("UPDATE registry_release SET released_at = now() - interval '20 days'")
     assert "No calls were measured before or after it." in text(
-        browse(ann).get(f"{PAYMENTS}/live/diff/?environment=production&to=1")
+        sign_in(ann).get(f"{PAYMENTS}/live/diff/?environment=production&to=1")
     )
 
 
@@ -186,17 +186,17 @@ def test_the_form_names_problems_and_never_shows_the_secret(ada, ann):
         "/observations/telemetry/staging/",
         {"url": "prometheus", "secret": "open-up", "silent_after_minutes": 60},
     )
-    assert browse(ann).post(url, settings).status_code == 403
-    assert "Write it like https://prometheus.example.com" in text(browse(ada).post(url, settings))
-    browse(ada).post(url, settings | {"url": "https://prometheus.example.com/"})
-    assert b"open-up" not in browse(ada).get(url).content
-    assert "The server hasn't been read yet. Entries may be missing." in text(browse(ann).get("/problems/"))
-    browse(ada).post(url, {"disconnect": ""})
+    assert sign_in(ann).post(url, settings).status_code == 403
+    assert "Write it like https://prometheus.example.com" in text(sign_in(ada).post(url, settings))
+    sign_in(ada).post(url, settings | {"url": "https://prometheus.example.com/"})
+    assert b"open-up" not in sign_in(ada).get(url).content
+    assert "The server hasn't been read yet. Entries may be missing." in text(sign_in(ann).get("/problems/"))
+    sign_in(ada).post(url, {"disconnect": ""})
     assert not TelemetryServer.objects.exists()
 
 
 def test_the_api_lists_by_traffic(observed, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.get("/api/v1/observations?state=undesigned&size=1").json()
     assert [(entry["consumer"], entry["calls_per_minute"]) for entry in page["items"]] == [("cron", 900)]
     assert [entry["provider"] for entry in browser.get(page["next"]).json()["items"]] == [MARKUP]
@@ -209,16 +209,16 @@ def test_external_people_only_see_their_own(observed, catalog):
     erik = landscape.create_person("erik", "Erik Extern", group="architects")
     erik.is_external = True
     erik.save()
-    assert browse(erik).get("/api/v1/observations").json()["items"] == []
+    assert sign_in(erik).get("/api/v1/observations").json()["items"] == []
     Membership.objects.create(person=erik, team=catalog.teams["payments"])
-    page = browse(erik).get("/api/v1/observations").json()
+    page = sign_in(erik).get("/api/v1/observations").json()
     assert ({entry["integration"] for entry in page["items"]}, page["telemetry"]) == ({"orders-to-payments"}, [])
-    assert "cron" not in text(browse(erik).get("/problems/")) + text(browse(erik).get("/landscape/"))
-    assert browse(erik).get("/observations/names/").status_code == 403
+    assert "cron" not in text(sign_in(erik).get("/problems/")) + text(sign_in(erik).get("/landscape/"))
+    assert sign_in(erik).get("/observations/names/").status_code == 403
 
 
 def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada):
-    browser, entry = browse(ada), Observation.objects.filter(state="different").earliest("pk")
+    browser, entry = sign_in(ada), Observation.objects.filter(state="different").earliest("pk")
     with QueryLimit(15):
         page = browser.get("/observations/calls/", entry.query)
     assert "Calls a second" in text(page)
@@ -234,6 +234,6 @@ def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada):
 def test_saving_a_server_tests_the_connection(ada, answer, message, path):
     with run_canned_server(answer) as (url, _):
         fields = {"url": url, "silent_after_minutes": 60}
-        page = browse(ada).post("/observations/telemetry/staging/", fields, follow=True)
+        page = sign_in(ada).post("/observations/telemetry/staging/", fields, follow=True)
     assert message in text(page)
     assert (page.request["PATH_INFO"], TelemetryServer.objects.get().url) == (path, url)

@@ -13,7 +13,7 @@ from registry.services.authoring import revisions
 from registry.services.live import instances
 from registry.services.monitoring import sampling
 from registry.telemetry.counted_calls import add_up
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start
 from tests.console.monitoring.submitting import ADDRESS, submit
 
@@ -76,7 +76,7 @@ def test_a_measured_timeout_is_taken_with_one_click_and_its_review_has_the_effec
     sentence = "in Production, none of 1,000 successful calls took longer than 1.5 s."
     assert sentence in read_part(author.get(f"{ADDRESS}/submit/"), "[data-call-effect]")
     submit(author)
-    assert sentence in read_part(browse(paul).get(f"{ADDRESS}/review/"), "[data-call-effect]")
+    assert sentence in read_part(sign_in(paul).get(f"{ADDRESS}/review/"), "[data-call-effect]")
     assert not Observation.objects.exists()
 
 

@@ -5,7 +5,7 @@ from django.urls import reverse
 
 from registry.models import Event, Integration, Person, SyntheticCheck
 from tests.api.conftest import client_for  # noqa: F401 - a fixture
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 FORM = reverse("synthetic-check", args=["orders-to-payments", "production", "payments-api"])
@@ -15,9 +15,9 @@ CHECK_URL = f"{API}/production/payments-api"
 
 @pytest.mark.slow
 def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration, ada: Person, mallory: Person) -> None:
-    assert FORM not in browse(mallory).get(PAGE).content.decode()
-    assert browse(mallory).get(FORM).status_code == 403
-    client = browse(ada)
+    assert FORM not in sign_in(mallory).get(PAGE).content.decode()
+    assert sign_in(mallory).get(FORM).status_code == 403
+    client = sign_in(ada)
     assert FORM in client.get(PAGE).content.decode()
     response = client.post(FORM, {"path": "", "secret": "a/b"})
     assert response.status_code == 400

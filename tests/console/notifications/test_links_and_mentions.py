@@ -5,7 +5,7 @@ from registry.services.authoring import revisions
 from registry.services.notifications import mentions
 from registry.services.review import pending, reviews, threads
 from tests import landscape
-from tests.console.browsing import browse, markup
+from tests.console.browsing import markup, sign_in
 from tests.console.review.rounds import REVIEW, submit_again
 
 MENTIONS = {
@@ -32,11 +32,11 @@ def test_a_mention_reaches_those_who_can_open_its_link(draft, ann, cora, paul, i
     Person.objects.filter(pk=zoe.pk).update(is_active=False)
     thread = threads.open_thread(draft, path="sla", text="@ann @cora @paul @ivy @zoe @mallory", by=cora)
     url = f"/integrations/orders-to-payments/design/#thread-{thread.pk}"
-    readers = [person for person in (ann, paul, ivy, zoe, mallory) if browse(person).get(url).status_code == 200]
+    readers = [person for person in (ann, paul, ivy, zoe, mallory) if sign_in(person).get(url).status_code == 200]
     assert readers == [ann, paul, mallory]
     assert sorted(Notice.objects.values_list("person", "url")) == sorted((person.pk, url) for person in readers)
-    assert f'id="thread-{thread.pk}"' in markup(browse(mallory).get(url))
-    assert "Cora Cole mentioned you" in markup(browse(mallory).get("/"))
+    assert f'id="thread-{thread.pk}"' in markup(sign_in(mallory).get(url))
+    assert "Cora Cole mentioned you" in markup(sign_in(mallory).get("/"))
 
 
 def test_a_mention_waits_until_it_is_sent_and_leads_to_its_thread(review, cora, mallory):
@@ -51,11 +51,11 @@ def test_a_mention_waits_until_it_is_sent_and_leads_to_its_thread(review, cora, 
 def test_a_comment_reaches_the_person_who_only_started_the_draft(approved, ann, cora):
     draft = revisions.start_draft(approved, by=ann)
     thread = threads.open_thread(draft, path="sla", text="Why?", by=cora)
-    [task] = browse(ann).get("/").context["tasks"]
+    [task] = sign_in(ann).get("/").context["tasks"]
     assert task.url == ann.notices.first().url == f"/integrations/orders-to-payments/design/#thread-{thread.pk}"
-    assert f'id="thread-{thread.pk}"' in markup(browse(cora).get(task.url))
+    assert f'id="thread-{thread.pk}"' in markup(sign_in(cora).get(task.url))
     threads.reply(thread, text="Because.", by=ann)
-    assert browse(ann).get("/").context["tasks"] == []
+    assert sign_in(ann).get("/").context["tasks"] == []
 
 
 def test_each_link_names_the_round_that_its_recipient_answered(review, sign, ann, cora, paul, ivy, zoe):
@@ -65,7 +65,7 @@ def test_each_link_names_the_round_that_its_recipient_answered(review, sign, ann
     reviews.request_changes(second, by=paul, comment="Say why.")
     third = submit_again(second, ann, project="Payouts")
     for person, since in ((cora, 1), (paul, 2), (ivy, 0), (zoe, 0)):
-        [task] = browse(person).get("/").context["tasks"]
+        [task] = sign_in(person).get("/").context["tasks"]
         assert task.url == person.notices.first().url == f"{REVIEW}?version=0.3&round=3&since={since}"
     sign(third, "consumer_lead")
-    assert browse(cora).get("/").context["tasks"] == []
+    assert sign_in(cora).get("/").context["tasks"] == []

@@ -3,7 +3,7 @@
 from django.urls import reverse
 
 from registry.models import Integration, Person
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.problems.firing import create_alert
 
 
@@ -12,10 +12,12 @@ def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integratio
     create_alert(approved, "Newer", hours=2)
     create_alert(approved, "Older", hours=5)
     create_alert(approved, "Forgotten", hours=60, seen_hours=30)
-    page = browse(mallory).get("/alerts/", follow=True)
+    page = sign_in(mallory).get("/alerts/", follow=True)
     assert [row.title for row in page.context["rows"]] == ["Older: Orders to payments", "Newer: Orders to payments"]
     assert "Older &lt;b&gt;now" in page.content.decode()
-    ended = text(browse(mallory).get(reverse("problems"), {"source": "ended-alerts"}))
+    ended = text(sign_in(mallory).get(reverse("problems"), {"source": "ended-alerts"}))
     assert ended.index("Ended <b>now") < ended.index("Forgotten <b>now")
     assert "Newer" not in ended
-    assert f"{approved.name} Order Service uses Payment Service 2 alerts" in text(browse(mallory).get("/integrations/"))
+    assert f"{approved.name} Order Service uses Payment Service 2 alerts" in text(
+        sign_in(mallory).get("/integrations/")
+    )

@@ -6,7 +6,7 @@ from console.problems import causes
 from registry.design.rules.across.landscape import CROSS_RULES, MIRRORS
 from registry.models import SurveyFinding
 from registry.services.authoring import surveys
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.catalog.sample_records import create_call
 
 BANK = "Retries multiply on the way to bank (2 findings)"
@@ -22,7 +22,7 @@ def chains(approved, ann):
 
 
 def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
-    browser = browse(mallory)
+    browser = sign_in(mallory)
     page = browser.get("/problems/")
     assert f"Findings 3 {BANK} Show {PAYMENTS}" in text(page)
     findings = text(browser.get(page.context["rows"][0].url))
@@ -31,7 +31,7 @@ def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
 
 
 def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(chains, paul, mallory):
-    for page in (browse(paul).get("/problems/"), browse(mallory).get("/problems/?team=payments")):
+    for page in (sign_in(paul).get("/problems/"), sign_in(mallory).get("/problems/?team=payments")):
         assert (
             f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”, which has 1 of them."
             in text(page)
@@ -40,7 +40,7 @@ def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(c
 
 
 def test_a_team_gets_the_advice_for_its_own_record(chains, paul):
-    browser = browse(paul)
+    browser = sign_in(paul)
     url = browser.get("/problems/").context["own_rows"][0].action_url
     assert "Retry in only one place" in text(browser.get(url))
     assert "Retry in only one place" not in text(browser.get(url.replace("orders-to-payments", "another")))
@@ -48,13 +48,13 @@ def test_a_team_gets_the_advice_for_its_own_record(chains, paul):
 
 def test_further_causes_are_one_click_away(chains, mallory, monkeypatch):
     monkeypatch.setattr(causes, "MAX_CAUSES", 1)
-    assert f"{BANK} Show Not all causes are shown." in text(browse(mallory).get("/problems/"))
-    assert PAYMENTS in text(browse(mallory).get("/problems/?more=200"))
+    assert f"{BANK} Show Not all causes are shown." in text(sign_in(mallory).get("/problems/"))
+    assert PAYMENTS in text(sign_in(mallory).get("/problems/?more=200"))
 
 
 def test_findings_of_an_older_release_are_grouped_by_rule(chains, paul):
     SurveyFinding.objects.update(cause="", involved_slugs=None)
-    assert "Retries multiply along a call chain (3 findings)" in text(browse(paul).get("/problems/"))
+    assert "Retries multiply along a call chain (3 findings)" in text(sign_in(paul).get("/problems/"))
 
 
 def test_each_rule_has_a_sentence_for_its_cause():

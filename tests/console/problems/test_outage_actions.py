@@ -12,7 +12,7 @@ from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import sampling
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report
 from tests.telemetry import Calls, list_entries, observe
 
@@ -51,7 +51,7 @@ def service(approved, monkeypatch):
 
 
 def list_actions(person):
-    [card] = browse(person).get("/problems/").context["cards"]
+    [card] = sign_in(person).get("/problems/").context["cards"]
     return [action.label for action in card.actions]
 
 
@@ -59,7 +59,7 @@ def list_actions(person):
 def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes, reports):
     service.run(2, good=240)
     service.run(minutes, good=166, bad=74, retries=90)
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     calls = f"the {120 * reports} calls reported since {service.now:%H:%M}:00 UTC"
     for url in (OVERVIEW, LIVE, "/problems/"):
         assert "37 of the latest 120 calls failed" in text(browser.get(url))
@@ -70,7 +70,7 @@ def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes,
 def test_successes_are_those_of_the_newest_reports(service, oncall):
     service.run(2, good=90)
     service.run(0.5, "open", bad=20, rejected=70)
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     page = text(browser.get(f"{LIVE}open-breaker/"))
     assert "its breaker as open already" in page and "succeed" not in page
     service.run(1, "open", rejected=90)
@@ -84,7 +84,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     opened_at = service.now
     service.run(0.5, "open", bad=20, rejected=80, retries=40)
     service.now += timedelta(seconds=24)
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     service.run(2, "open", bad=4, rejected=96)
     page = text(browser.get(LIVE))
@@ -95,7 +95,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
 @pytest.mark.parametrize("minutes", [3, 3.5])
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     assert f"{220 * minutes:.0f} of {240 * minutes:.0f} failed calls were never sent" in text(browser.get(OVERVIEW))
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."
@@ -130,7 +130,7 @@ def test_ending_the_override_that_causes_failures_comes_first(service, approved,
 def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99_range):
     service.run(1, good=240, slow=240)
     service.run(fast_minutes, good=240)
-    [p99_ms] = re.findall(r"Latency p99 (\d+) ms", text(browse(oncall).get(OVERVIEW)))
+    [p99_ms] = re.findall(r"Latency p99 (\d+) ms", text(sign_in(oncall).get(OVERVIEW)))
     assert int(p99_ms) in p99_range
 
 
@@ -144,7 +144,7 @@ class TestPaging:
     @pytest.mark.parametrize(("channel", "count"), [("slack", 2), ("pagerduty", 0)])
     def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, count):
         service.run(1, bad=240)
-        assert text(browse(oncall).get(OVERVIEW)).count("Nobody is paged") == count
+        assert text(sign_in(oncall).get(OVERVIEW)).count("Nobody is paged") == count
 
 
 def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
@@ -157,7 +157,7 @@ def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
 def test_telemetry_adds_the_status_that_an_sdk_does_not_report(service, oncall):
     service.run(2, good=100, bad=100)
     observe(Calls(failure_share=0.5))
-    assert "It answers with status 500. Order Service : 50 of the latest 100" in text(browse(oncall).get(OVERVIEW))
+    assert "It answers with status 500. Order Service : 50 of the latest 100" in text(sign_in(oncall).get(OVERVIEW))
 
 
 def test_calls_to_the_registry_need_no_design(approved, settings):

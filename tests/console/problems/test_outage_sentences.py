@@ -11,7 +11,7 @@ from registry.models import Override, Release
 from registry.services.live import release_checks
 from registry.services.live.instances import Breaker, Counters
 from tests import landscape
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.reporting import SLUG, send_report
 
@@ -88,7 +88,7 @@ class Fleet:
 
 @pytest.fixture
 def fleet(approved, oncall, monkeypatch):
-    fleet = Fleet(browse(oncall))
+    fleet = Fleet(sign_in(oncall))
     monkeypatch.setattr(timezone, "now", lambda: fleet.now)
     return fleet
 
@@ -142,7 +142,7 @@ def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet,
 
 @pytest.mark.parametrize(("seconds", "reason"), [("2", "already wait that long"), ("soon", "number"), ("9999", "3600")])
 def test_a_wait_that_is_not_longer_is_refused(approved, oncall, seconds, reason):
-    page = browse(oncall).post(f"{LIVE}wait-longer/", {"seconds": seconds, "reason": "Slow"})
+    page = sign_in(oncall).post(f"{LIVE}wait-longer/", {"seconds": seconds, "reason": "Slow"})
     assert page.status_code == 400 and reason in text(page)
     assert not Override.objects.exists()
 

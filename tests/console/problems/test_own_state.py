@@ -10,7 +10,7 @@ from registry.models import OutboxMessage
 from registry.services import outbox
 from registry.services.background import heartbeats
 from tests import background
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 
 @pytest.fixture(autouse=True)
@@ -20,18 +20,18 @@ def running_processes(empty_cache, settings):
 
 
 def test_a_silent_beat_is_broken_now_for_administrators_only(ada, ann):
-    assert "The registry:" not in text(browse(ada).get("/problems/"))
+    assert "The registry:" not in text(sign_in(ada).get("/problems/"))
     cache.set(heartbeats.BEAT, time.time() - 310)
-    [row] = browse(ada).get("/problems/").context["urgent_rows"]
+    [row] = sign_in(ada).get("/problems/").context["urgent_rows"]
     assert (row.title, row.url) == ("The registry: Beat", "/problems/self-check/")
-    assert "The registry:" not in text(browse(ann).get("/problems/"))
-    assert browse(ann).get("/problems/?source=registry", follow=True).status_code == 403
+    assert "The registry:" not in text(sign_in(ann).get("/problems/"))
+    assert sign_in(ann).get("/problems/?source=registry", follow=True).status_code == 403
 
 
 def test_the_page_counts_problems_and_what_was_not_checked(ada):
-    assert "No check found a problem, but 2 had no result." in text(browse(ada).get("/problems/self-check/"))
+    assert "No check found a problem, but 2 had no result." in text(sign_in(ada).get("/problems/self-check/"))
     cache.set(heartbeats.BEAT, time.time() - 310)
-    page = text(browse(ada).get("/problems/self-check/"))
+    page = text(sign_in(ada).get("/problems/self-check/"))
     assert "The registry has 1 problem." in page
     assert page.index("No beat process has reported") < page.index("PostgreSQL")
 
@@ -40,8 +40,8 @@ def test_a_refused_address_leads_to_its_person(ada, ann):
     error = "The mail server answered 550 <b>no such user</b>"
     outbox.put("mail", {"to": ann.email})
     OutboxMessage.objects.update(given_up_at=timezone.now(), last_error=error)
-    [row] = [row for row in browse(ada).get("/problems/").context["rows"] if row.title == "The registry: Deliveries"]
-    page = browse(ada).get(row.url)
+    [row] = [row for row in sign_in(ada).get("/problems/").context["rows"] if row.title == "The registry: Deliveries"]
+    page = sign_in(ada).get(row.url)
     assert f"The last e-mail to {ann.email} was not delivered." in text(page)
     assert "550 &lt;b&gt;no such user" in page.content.decode()
 
@@ -49,7 +49,7 @@ def test_a_refused_address_leads_to_its_person(ada, ann):
 def test_a_failing_mail_server_is_broken_now_and_shows_on_the_pages_of_those_who_wait(ada, ann):
     outbox.put("mail", {"to": ann.email})
     OutboxMessage.objects.update(attempts=1, last_error="The mail server can't be used: timed out")
-    [row] = browse(ada).get("/problems/").context["urgent_rows"]
+    [row] = sign_in(ada).get("/problems/").context["urgent_rows"]
     assert "timed out. Check EMAIL_URL" in row.text
-    assert "is still waiting" in text(browse(ada).get(f"/people/{ann.pk}/"))
-    assert "is still waiting" not in text(browse(ada).get(f"/people/{ada.pk}/"))
+    assert "is still waiting" in text(sign_in(ada).get(f"/people/{ann.pk}/"))
+    assert "is still waiting" not in text(sign_in(ada).get(f"/people/{ada.pk}/"))

@@ -9,7 +9,7 @@ from registry.models import InstanceReport, Release
 from registry.services.live import overrides
 from registry.services.live.instances import Refusal
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.problems.firing import create_alert
 from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import approve_next
@@ -18,15 +18,15 @@ from tests.telemetry import SLOW, Calls, observe
 
 
 def list_cards(person):
-    return browse(person).get("/problems/").context["cards"]
+    return sign_in(person).get("/problems/").context["cards"]
 
 
 def list_rows(person, **query):
-    return browse(person).get("/problems/", query).context["rows"]
+    return sign_in(person).get("/problems/", query).context["rows"]
 
 
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
-    page = text(browse(mallory).get("/problems/"))
+    page = text(sign_in(mallory).get("/problems/"))
     assert (
         "Broken now No failure is reported. Unmeasured calls can fail unnoticed. To tidy up Nothing to tidy up." in page
     )
@@ -40,7 +40,7 @@ def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
 )
 def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, last_minute, expected):
     this_minute = report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 0, "closed"), last_minute)
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     assert f"{approved.name} Order Service uses Payment Service {expected}" in text(browser.get("/integrations/"))
     assert "Calls to Payment Service fail in Production" in text(browser.get(f"/integrations/{SLUG}/design/"))
     assert f">{expected}</text>" in browser.get("/landscape/").content.decode()
@@ -49,13 +49,13 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     (card,) = list_cards(mallory)
     assert card.outage.since.replace(second=0, microsecond=0) == this_minute and list_rows(mallory) == []
     assert browser.get("/").context["tasks"][0].title == card.title
-    assert card.title not in text(browse(mallory).get("/"))
+    assert card.title not in text(sign_in(mallory).get("/"))
 
 
 @pytest.mark.slow
 def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
-    browser, pages = browse(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
+    browser, pages = sign_in(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
     for page in pages:
         assert "Stop retries" in text(browser.get(page))
     browser.post(f"/integrations/{SLUG}/live/stop-retries/", {"reason": "Down"})
@@ -74,35 +74,35 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
 )
 def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, sentence):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
-    assert f"Order Service : {sentence}" in text(browse(oncall).get("/problems/"))
+    assert f"Order Service : {sentence}" in text(sign_in(oncall).get("/problems/"))
 
 
 @pytest.mark.slow
 def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
     report_minutes((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
     assert list_cards(oncall) == list_rows(oncall) == []
-    assert f"{approved.name} Order Service uses Payment Service Live" in text(browse(oncall).get("/integrations/"))
+    assert f"{approved.name} Order Service uses Payment Service Live" in text(sign_in(oncall).get("/integrations/"))
 
 
 @pytest.mark.slow
 def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 12, "closed"))
     assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Some calls to Payment Service fail", False)]
-    assert "Payment Service fail" not in text(browse(oncall).get("/"))
+    assert "Payment Service fail" not in text(sign_in(oncall).get("/"))
 
 
 def test_an_outage_ends_when_calls_work_again(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
     assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Calls to Payment Service work again", False)]
-    assert "fail in Production" not in text(browse(oncall).get(f"/integrations/{SLUG}/"))
+    assert "fail in Production" not in text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
 
 
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     report_minutes((100, 0, "open"), environment="staging")
     (card,) = list_cards(oncall)
-    assert "fail in Staging" in text(browse(oncall).get(card.url))
-    assert card.title not in text(browse(oncall).get(f"/integrations/{SLUG}/")) + text(browse(oncall).get("/"))
-    assert "Breaker open" not in text(browse(oncall).get("/integrations/")) + text(browse(oncall).get("/"))
+    assert "fail in Staging" in text(sign_in(oncall).get(card.url))
+    assert card.title not in text(sign_in(oncall).get(f"/integrations/{SLUG}/")) + text(sign_in(oncall).get("/"))
+    assert "Breaker open" not in text(sign_in(oncall).get("/integrations/")) + text(sign_in(oncall).get("/"))
 
 
 def test_the_worst_comes_first(approved, oncall, catalog):
@@ -148,7 +148,7 @@ def test_the_number_of_queries_is_constant(approved, oncall):
     for number in range(30):
         send_report(f"n{number}", release=None)
     assert InstanceReport.objects.count() == 31
-    browser = browse(oncall)
+    browser = sign_in(oncall)
     with QueryLimit(31):
         browser.get("/problems/")
 
@@ -160,7 +160,7 @@ def test_external_people_only_see_their_own_problems(approved):
     erik.is_external = True
     erik.save()
     assert list_rows(erik) == list_cards(erik) == []
-    assert approved.name not in text(browse(erik).get("/"))
+    assert approved.name not in text(sign_in(erik).get("/"))
 
 
 @pytest.mark.parametrize(
@@ -175,7 +175,7 @@ def test_external_people_only_see_their_own_problems(approved):
     ],
 )
 def test_old_addresses_lead_to_the_new_places(mallory, old, new):
-    assert browse(mallory).get(old)["Location"] == new
+    assert sign_in(mallory).get(old)["Location"] == new
 
 
 @pytest.mark.slow
@@ -183,7 +183,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     observe(Calls(failure_share=0.4, shares=SLOW))
     for name in ("IntegrationErrorBudget1h", "IntegrationLatency", "IntegrationConsumerLag"):
         create_alert(approved, name, hours=0)
-    page = browse(oncall).get("/problems/")
+    page = sign_in(oncall).get("/problems/")
     assert [row.title for row in page.context["urgent_rows"]] == [f"IntegrationConsumerLag: {approved.name}"]
     assert page.context["rows"] == []
     assert "It answers with status 500. Order Service : 40 % of 500 calls failed" in text(page)
@@ -197,16 +197,16 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
 def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zoe, oncall, sign):
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     report_minutes((35, 35, "closed"), timeouts=35)
-    page = text(browse(oncall).get("/problems/"))
+    page = text(sign_in(oncall).get("/problems/"))
     assert f"Calls hit the read timeout of 2 s. Just before: {approved.name} 1.1" in page
     (card,) = list_cards(zoe)
-    assert card.actions[0].label == "Roll back to 1.0" and browse(zoe).get(card.actions[0].url).status_code == 200
+    assert card.actions[0].label == "Roll back to 1.0" and sign_in(zoe).get(card.actions[0].url).status_code == 200
 
 
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
     this_minute = report_minutes((9, 0, "open"), (9, 0, "closed"), (9, 0, "open"), (9, 0, "half_open"), (9, 0, "open"))
     assert list_cards(oncall)[0].outage.since.replace(second=0, microsecond=0) == this_minute - timedelta(minutes=2)
-    assert "Breaker open in 1 for 2" in text(browse(oncall).get(f"/integrations/{SLUG}/live/"))
+    assert "Breaker open in 1 for 2" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))
 
 
 @pytest.mark.parametrize(
@@ -216,19 +216,19 @@ def test_a_script_that_ended_is_no_problem(approved, oncall, lifetime_s, feature
     ended_at = timezone.now() - timedelta(minutes=10)
     send_report(at=ended_at, started_at=ended_at - timedelta(seconds=lifetime_s), features=features)
     assert bool(list_rows(oncall)) == is_listed
-    assert ("Silent" in text(browse(oncall).get(f"/integrations/{SLUG}/live/"))) == (not features)
+    assert ("Silent" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))) == (not features)
 
 
 def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, oncall):
     report_minutes((100, 100, "closed"), environment="staging")
     report_minutes((100, 50, "closed"))
-    assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(browse(oncall).get("/problems/"))
-    of_staging = text(browse(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
+    assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(sign_in(oncall).get("/problems/"))
+    of_staging = text(sign_in(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
     assert "Also in Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging
 
 
 def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):
     create_alert(approved, "IntegrationErrorBudget1h", hours=0)
-    assert len(browse(oncall).get("/problems/").context["urgent_rows"]) == 1
+    assert len(sign_in(oncall).get("/problems/").context["urgent_rows"]) == 1
     report_minutes((100, 0, "closed"))
     assert [row.is_outage for row in list_rows(oncall)] == [False]

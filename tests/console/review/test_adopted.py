@@ -6,7 +6,7 @@ from registry.models import Integration, Observation, SignOff, Team
 from registry.services.authoring import revisions
 from registry.services.monitoring.observations import adopting
 from tests.change_sets import steps
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.telemetry import Calls, observe
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("catalog")]
@@ -44,7 +44,7 @@ def test_each_person_signs_all_with_one_password(ann, cora, paul, ivy, zoe):
     draft = bank.revisions.get()
     revisions.save(draft, draft.document | {"sla": {"availability_percent": "98.76"}}, by=ann, if_match=draft.etag)
     adopting.submit([bank, *others], by=ann)
-    assert "Adopted designs" in text(browse(ann).get("/observations/sign/", follow=True))
+    assert "Adopted designs" in text(sign_in(ann).get("/observations/sign/", follow=True))
     page = text(steps.open_page(ann))
     assert page.count("Pay.") == page.count("98.76") == 1
     steps.sign_all(ann, cora, paul, ivy, zoe)

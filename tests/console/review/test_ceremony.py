@@ -6,7 +6,7 @@ from registry.models import Organisation, Review
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import landscape
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.services.review.rewording import build_record_with_warnings, reword, save
 
 SUBMIT = "/integrations/orders-to-payments/submit/"
@@ -16,9 +16,9 @@ LATER = {"change_note": "Changed.", "later": "1"}
 
 def test_only_an_administrator_chooses_the_rules(catalog, ada, ann):
     choice = {"set_rules": "1", "has_wording_rule": "on"}
-    assert browse(ann).post("/approval-rules/", choice).status_code == 403
-    assert "Completeness is required" in text(browse(ann).get("/approval-rules/"))
-    assert "At most the author and one approver" in text(browse(ada).post("/approval-rules/", choice, follow=True))
+    assert sign_in(ann).post("/approval-rules/", choice).status_code == 403
+    assert "Completeness is required" in text(sign_in(ann).get("/approval-rules/"))
+    assert "At most the author and one approver" in text(sign_in(ada).post("/approval-rules/", choice, follow=True))
     assert Organisation.objects.values_list("has_wording_rule", "requires_completeness").get() == (True, False)
 
 
@@ -27,7 +27,7 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     draft = revisions.start_draft(approved, by=ann)
     draft = save(draft, draft.document | reword(approved), ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.get(SUBMIT)
     assert "rule for wording" in text(page)
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "Agreed."})
@@ -38,27 +38,27 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
 def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, ada, ann, zoe):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     save(draft, build_record_with_warnings(), ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     page = browser.get(SUBMIT)
     assert "Some blanks are left" in text(page)
     assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
-    assert "RTO (acceptable downtime) is not stated." in text(browse(zoe).get(REVIEW))
+    assert "RTO (acceptable downtime) is not stated." in text(sign_in(zoe).get(REVIEW))
 
 
 def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
     save(draft, build_record_with_warnings(), ann)
-    assert "to justify" in text(browse(ann).get(SUBMIT))
+    assert "to justify" in text(sign_in(ann).get(SUBMIT))
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
-    page = browse(ann).get(SUBMIT)
+    page = sign_in(ann).get(SUBMIT)
     assert "Calls are not authenticated." in text(page)
     assert [name for name in form(page, "submit") if name.startswith(("why:", "justification"))] == []
 
 
 def test_each_code_of_a_merged_rule_has_its_page_and_finds_the_rule(catalog, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "A timeout that can never fire" in text(browser.get("/rules/read-above-total/"))
     assert text(browser.get("/rules/?q=connect-above-total")).count("A timeout that can never fire") == 1

@@ -13,7 +13,7 @@ from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed
 from tests import landscape, states
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 
 CONFIRM = "/integrations/orders-to-payments/confirm/"
 
@@ -50,7 +50,7 @@ def test_personal_data_is_only_approved_with_privacy_and_the_page_says_by_whom(d
     with pytest.raises(NotAllowed):
         sign_for_privacy(review, zoe)
     sign_for_privacy(review, petra)
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Petra Pohl" in text(browser.get("/data-flows/"))
     [row] = csv.DictReader(browser.get("/data-flows/export.csv").getvalue().decode("utf-8-sig").splitlines())
     assert (row["from"], row["to"], row["classification"]) == ("order-service", "payment-service", "personal")
@@ -77,7 +77,7 @@ def test_the_owner_is_asked_once_and_confirms_from_the_inbox(approved, ada, ann,
     organisation.set_review_periods({"low": 12}, by=ada)
     assert (review_dates.announce(), review_dates.announce()) == (1, 0)
     assert Notice.objects.filter(person=ann, url=CONFIRM).count() == 1
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert CONFIRM in browser.get("/").content.decode()
     browser.post(CONFIRM, form(browser.get(CONFIRM)))
     approved.refresh_from_db()
@@ -93,8 +93,8 @@ def test_a_criticality_without_a_period_has_no_review_date(approved, ada):
 
 
 def test_only_the_owner_or_an_architect_confirms_the_version_that_they_saw(approved, ann, mallory):
-    assert browse(mallory).post(CONFIRM, {"version": "1.0"}).status_code == 403
-    assert browse(ann).post(CONFIRM, {"version": "0.9"}).status_code == 409
+    assert sign_in(mallory).post(CONFIRM, {"version": "1.0"}).status_code == 403
+    assert sign_in(ann).post(CONFIRM, {"version": "0.9"}).status_code == 409
 
 
 def test_consumers_are_reminded_of_the_end_of_a_deprecation(approved, ann, cora):

@@ -13,7 +13,7 @@ from registry.design.record import SECTIONS, documents
 from registry.formats.importers import Folder
 from registry.services.authoring import description_updates, descriptions, revisions
 from registry.services.review import submitting
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
 
@@ -123,7 +123,7 @@ def submit(author):
 
 
 def read_description_changes(reviewer):
-    page = parse(browse(reviewer).get("/integrations/orders-to-payments/review/").content)
+    page = parse(sign_in(reviewer).get("/integrations/orders-to-payments/review/").content)
     return remove_folded(page).find(id="description-changes").parent
 
 
@@ -158,7 +158,7 @@ def test_an_added_api_description_is_linked(draft, ann, cora, sign, is_first_ver
     submit(ann)
     section = read_description_changes(cora)
     assert "payments-api was added" in read_text(section)
-    assert "/ping" in browse(cora).get(section.a["href"]).text
+    assert "/ping" in sign_in(cora).get(section.a["href"]).text
 
 
 @pytest.mark.slow

@@ -11,7 +11,7 @@ from registry.services.authoring import lifecycle
 from registry.services.live import overrides
 from registry.services.set_up import organisation
 from tests import landscape
-from tests.console.browsing import browse, form, markup, text
+from tests.console.browsing import form, markup, sign_in, text
 from tests.console.review.rounds import REVIEW
 from tests.registry.services.review.signing_steps import submit
 
@@ -34,7 +34,7 @@ def invite_from(url, browser):
 )
 def test_the_invited_person_can_sign_the_missing_role(review, ada, zoe, username, role):
     Person.objects.filter(username=username).update(is_active=False)
-    newcomer = invite_from(REVIEW, browse(ada))
+    newcomer = invite_from(REVIEW, sign_in(ada))
     assert [offer.role for offer in permissions.list_role_offers(newcomer, review) if offer.allowed] == [role]
     assert Notice.objects.get(person=newcomer).kind == "review.opened"
 
@@ -42,21 +42,21 @@ def test_the_invited_person_can_sign_the_missing_role(review, ada, zoe, username
 def test_an_approver_is_invited_before_submitting(draft, ann, zoe):
     ann.groups.add(landscape.get_group("administrators"))
     zoe.groups.clear()
-    newcomer = invite_from("/integrations/orders-to-payments/submit/", browse(ann))
+    newcomer = invite_from("/integrations/orders-to-payments/submit/", sign_in(ann))
     assert newcomer.groups.get().name == "approvers"
 
 
 def test_a_missing_team_is_only_created_with_its_member(review, ada, zoe):
     Team.objects.update(is_platform=False)
-    assert browse(ada).post(INVITE, NEWCOMER | {"position": "platform", "username": "ann"}).status_code == 400
+    assert sign_in(ada).post(INVITE, NEWCOMER | {"position": "platform", "username": "ann"}).status_code == 400
     assert not Team.objects.filter(is_platform=True).exists()
-    newcomer = invite_from(REVIEW, browse(ada))
+    newcomer = invite_from(REVIEW, sign_in(ada))
     assert Person.objects.get(memberships__team__is_platform=True) == newcomer
 
 
 def test_only_administrators_invite_and_only_for_this_review(review, ann, ada):
-    assert browse(ann).post(INVITE, NEWCOMER | {"position": "approver"}).status_code == 403
-    assert browse(ada).post(INVITE, NEWCOMER | {"position": "consumer_lead:payments"}).status_code == 400
+    assert sign_in(ann).post(INVITE, NEWCOMER | {"position": "approver"}).status_code == 403
+    assert sign_in(ada).post(INVITE, NEWCOMER | {"position": "consumer_lead:payments"}).status_code == 400
 
 
 @pytest.mark.parametrize(
@@ -81,7 +81,7 @@ def test_only_someone_alone_reviews_their_override_and_retires_a_critical_integr
     patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}
     override = overrides.begin(integration, production, patch=patch, reason="Outage", by=ann)
     overrides.end(override, by=ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     url = f"/integrations/orders-to-payments/live/overrides/{override.pk}/"
     assert (url in markup(browser.get("/"))) == is_alone
     assert ("Mark as reviewed" in text(browser.get(url))) == is_alone

@@ -2,7 +2,7 @@
 
 from registry.models import Review, Thread
 from registry.services.review import pending, threads
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.review.rounds import REVIEW
 
 SIGN = f"{REVIEW}sign/approver/"
@@ -16,7 +16,7 @@ def list_open_paths():
 def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
     sign(review, *OTHER_ROLES)
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
-    browser = browse(zoe)
+    browser = sign_in(zoe)
     for url in (REVIEW, SIGN):
         assert "Resolve my 1 open point" in text(browser.get(url))
     fields = form(browser.get(SIGN))
@@ -30,14 +30,14 @@ def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
 def test_a_refused_signature_resolves_nothing(review, sign, zoe, cora):
     sign(review, *OTHER_ROLES)
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
-    fields = form(browse(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"}
+    fields = form(sign_in(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"}
     threads.open_thread(review.revision, path="overview", text="Wait.", by=cora)
-    assert browse(zoe).post(SIGN, fields).status_code == 409
+    assert sign_in(zoe).post(SIGN, fields).status_code == 409
     assert list_open_paths() == ["sla", "overview"]
 
 
 def test_a_comment_that_goes_out_with_the_signature_stays_open(review, zoe):
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
     pending.add(review.revision, path="overview", text="One more thing.", by=zoe)
-    browse(zoe).post(SIGN, form(browse(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"})
+    sign_in(zoe).post(SIGN, form(sign_in(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"})
     assert list_open_paths() == ["overview"]

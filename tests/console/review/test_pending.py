@@ -11,7 +11,7 @@ from registry.services.authoring import integrations
 from registry.services.review import proposals, reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
-from tests.console.browsing import markup, read_fragment_form, text
+from tests.console.browsing import markup, read_fragment_form, sign_in, text
 from tests.drafts import save_section
 
 pytestmark = pytest.mark.slow
@@ -19,12 +19,6 @@ pytestmark = pytest.mark.slow
 BASE = "/integrations/orders-to-payments"
 REVIEW_URL, THREADS, COMMENTS = f"{BASE}/review/", f"{BASE}/threads/", f"{BASE}/comments/"
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
-
-
-def sign_in(person: Person) -> Client:
-    client = Client()
-    client.force_login(person)
-    return client
 
 
 def post_pending_comment(client: Client, path: str = RETRIES, **fields: str) -> Any:

@@ -12,7 +12,7 @@ from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.set_up import organisation
 from tests import landscape
-from tests.console.browsing import form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import approve_next
 
@@ -20,12 +20,6 @@ LIVE = "/integrations/orders-to-payments/live/"
 CHANGE = f"{LIVE}change/?environment=production"
 SIGNED = {"change_note": "The bank is faster now", "password": "ann"}
 FASTER = {"timeouts.connect_ms": "321"}
-
-
-def browse(person: Person) -> Client:
-    client = Client()
-    client.force_login(person)
-    return client
 
 
 def fill(client: Client, values: dict[str, str], address: str = CHANGE) -> dict[str, Any]:
@@ -58,7 +52,7 @@ def with_own_policies(approved: Integration, ann: Person, sign: Any) -> None:
 
 
 def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     posted = fill(client, FASTER)
     assert "1.1 is signed and in review" in text(client.post(CHANGE, posted, follow=True))
     assert "1.1 has this change already" in text(client.post(CHANGE, posted, follow=True))
@@ -85,7 +79,7 @@ def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Pers
 def test_a_refusal_leaves_no_draft_and_keeps_the_text(
     approved: Integration, ann: Person, values: dict[str, str], message: str
 ) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     response = client.post(CHANGE, fill(client, FASTER | values))
     assert 400 <= response.status_code < 500
     assert message in text(response)
@@ -96,14 +90,14 @@ def test_a_refusal_leaves_no_draft_and_keeps_the_text(
 
 @pytest.mark.slow
 def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     same = {"timeouts.connect_ms": f"{load_newest_policy().timeouts.connect_ms} ms"}
     assert "No value is different." in text(client.post(CHANGE, fill(client, same)))
 
 
 @pytest.mark.slow
 def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: Person, sign: Any) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     posted = fill(client, FASTER)
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
     response = client.post(CHANGE, posted)
@@ -114,7 +108,7 @@ def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: 
 
 @pytest.mark.slow
 def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integration, ann: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     response = client.post(CHANGE, fill(client, {"retry.jitter": "none"}))
     assert (response.status_code, "All callers wait equally long" in text(response)) == (409, True)
     assert client.post(CHANGE, form(response) | SIGNED).status_code == 302
@@ -124,7 +118,7 @@ def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integrati
 @pytest.mark.slow
 def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Person, sign: Any) -> None:
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(jitter="none"))
-    client = browse(ann)
+    client = sign_in(ann)
     assert client.post(CHANGE, fill(client, FASTER)).status_code == 302
     assert "It is a test." in Review.objects.get(state="open").justifications.values()
 
@@ -132,7 +126,7 @@ def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Pe
 def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Person, ada: Person) -> None:
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
-    client = browse(ann)
+    client = sign_in(ann)
     assert client.post(CHANGE, fill(client, {"retry.max_retries": "1"})).status_code == 302
     assert load_served()["retry"]["delays_ms"] == [100]
     assert load_served()["operations"][0]["retry"]["delays_ms"] == [50, 60]
@@ -140,7 +134,7 @@ def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Pers
 
 @pytest.mark.slow
 def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     previewed = form(client.post(CHANGE, fill(client, {"retry.max_retries": "3", "preview": "1"})))
     assert "2 delays for 3 retries. List 3" in text(client.post(CHANGE, previewed | SIGNED))
 
@@ -153,7 +147,7 @@ def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Pe
 def test_an_environment_keeps_or_changes_its_own_value(
     with_own_policies: None, ann: Person, environment: str, scope: str, timeouts_ms: tuple[int, int]
 ) -> None:
-    client, address = browse(ann), f"{LIVE}change/?environment={environment}"
+    client, address = sign_in(ann), f"{LIVE}change/?environment={environment}"
     assert scope in text(client.get(address))
     client.post(address, fill(client, FASTER, address))
     policy = load_newest_policy()
@@ -162,7 +156,7 @@ def test_an_environment_keeps_or_changes_its_own_value(
 
 @pytest.mark.slow
 def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
-    client, address = browse(ann), f"{CHANGE}&operation=export"
+    client, address = sign_in(ann), f"{CHANGE}&operation=export"
     client.post(address, fill(client, FASTER, address))
     policy = load_newest_policy()
     assert (policy.timeouts.connect_ms, policy.operations[0].timeouts.connect_ms) == (500, 321)
@@ -170,7 +164,7 @@ def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
 
 @pytest.mark.slow
 def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     posted = fill(client, FASTER)
     revisions.start_draft(approved, by=ann)
     response = client.post(CHANGE, posted)
@@ -182,7 +176,7 @@ def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann:
 @pytest.mark.slow
 def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
     ann.groups.add(landscape.get_group("on-call"))
-    client, override = browse(ann), f"{LIVE}override/?environment=production"
+    client, override = sign_in(ann), f"{LIVE}override/?environment=production"
     client.post(CHANGE, fill(client, FASTER))
     assert "Override for now" in text(client.get(CHANGE))
     page = client.post(override, fill(client, {"retry.max_retries": "1", "preview": "1"}))
@@ -192,10 +186,10 @@ def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integrati
 
 @pytest.mark.slow
 def test_query_count_and_access(approved: Integration, ann: Person, oncall: Person) -> None:
-    client = browse(ann)
+    client = sign_in(ann)
     with QueryLimit(30):
         client.get(CHANGE)
-    assert browse(oncall).get(CHANGE).status_code == 403
+    assert sign_in(oncall).get(CHANGE).status_code == 403
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
 
 
@@ -205,7 +199,7 @@ def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall
     parts = {"timeouts": {"connect_ms": 321}, "operations": {"export": {"retry": {"max_retries": 1}}}}
     patch = {"contracts": {"payments-api": parts}}
     first = overrides.begin(integration, production, patch=patch, reason="Slow", minutes=240, by=oncall)
-    client, release_count = browse(oncall), Release.objects.count()
+    client, release_count = sign_in(oncall), Release.objects.count()
     for action in ("stop-retries", "stop-retries", "open-breaker"):
         assert client.post(f"{LIVE}{action}/", {"reason": "Down"}).status_code == 302
     served = load_served()
@@ -218,7 +212,7 @@ def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall
 
 
 def test_a_refused_override_does_not_look_like_success(approved: Integration, oncall: Person) -> None:
-    client, address = browse(oncall), f"{LIVE}override/?environment=production"
+    client, address = sign_in(oncall), f"{LIVE}override/?environment=production"
     page = text(client.post(address, form(client.get(address)) | {"retry.max_retries": "0"}))
     assert "Nothing was overridden." in page
     assert "Overridden" not in page
@@ -232,7 +226,7 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
 ) -> None:
     first = Revision.objects.get()
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
-    client = browse(ann)
+    client = sign_in(ann)
     assert "Make the rollback permanent" not in text(client.get(LIVE))
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     markup = client.get(LIVE).content.decode()
@@ -244,7 +238,7 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
 
 
 def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, ann):
-    client = browse(ann)
+    client = sign_in(ann)
     assert "Signatures: Author, Consumer team lead" in text(client.get(CHANGE))
     client.post(CHANGE, fill(client, {"timeouts.read_ms": "1900"}))
     assert (load_newest_policy().timeouts.read_ms, load_newest_policy().retry.attempt_timeout_ms) == (1_900, 1_900)
@@ -253,13 +247,13 @@ def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, an
 @pytest.mark.slow
 def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, zoe, sign):
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
-    browse(zoe).post(
+    sign_in(zoe).post(
         f"{LIVE}roll-back/?environment=production&to=1",
-        form(browse(zoe).get(f"{LIVE}roll-back/?environment=production&to=1")) | {"reason": "Too few"},
+        form(sign_in(zoe).get(f"{LIVE}roll-back/?environment=production&to=1")) | {"reason": "Too few"},
     )
     overview = "/integrations/orders-to-payments/?environment="
-    assert ">2 retries<" in browse(ann).get(f"{overview}production").text
-    assert ">1 retry<" in browse(ann).get(f"{overview}staging").text
+    assert ">2 retries<" in sign_in(ann).get(f"{overview}production").text
+    assert ">1 retry<" in sign_in(ann).get(f"{overview}staging").text
 
 
 @pytest.mark.slow
@@ -271,7 +265,7 @@ def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann
         releases.publish(first.revision, first.environment, by=zoe)
     else:
         releases.roll_back(first, by=zoe, reason="Too few retries")
-    client = browse(oncall)
+    client = sign_in(oncall)
     client.post(f"{LIVE}stop-retries/", {"reason": "The bank is down"})
     overrides.end(Override.objects.get(), by=oncall)
     assert "it serves 1.0, although 1.1 is approved. An approver can publish 1.1 here" in text(client.get(LIVE))

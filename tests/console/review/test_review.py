@@ -13,7 +13,7 @@ from registry.models import Integration, Person, Release, Review, Revision, Sign
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import drafts, landscape
-from tests.console.browsing import form, text
+from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
@@ -25,20 +25,6 @@ def build_sign_url(role: str) -> str:
     return f"{REVIEW}sign/{role}/"
 
 
-@pytest.fixture
-def as_(client: Client) -> Callable[[Person], Client]:
-    """`as_(ann)` returns the client with ann signed in."""
-
-    def sign_in(person: Person) -> Client:
-        client.force_login(person)
-        return client
-
-    return sign_in
-
-
-SignInAs = Callable[[Person], Client]
-
-
 def save_section(draft: Revision, section: str, value: Any, *, by: Person) -> Revision:
     """Save another value for a section of the draft."""
     fresh = Revision.objects.select_related("integration").get(pk=draft.pk)
@@ -48,8 +34,8 @@ def save_section(draft: Revision, section: str, value: Any, *, by: Person) -> Re
 # --- submitting -------------------------------------------------------------------------------------------------------
 
 
-def test_submit_page_lists_the_required_signers(as_: SignInAs, draft: Revision, ann: Person, zoe: Person) -> None:
-    browser = as_(ann)
+def test_submit_page_lists_the_required_signers(draft: Revision, ann: Person, zoe: Person) -> None:
+    browser = sign_in(ann)
     with QueryLimit(20):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
@@ -60,21 +46,23 @@ def test_submit_page_lists_the_required_signers(as_: SignInAs, draft: Revision, 
     )
 
 
-def test_a_role_nobody_can_sign_is_named_before_submission(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    assert "Approver No one can sign this yet. There is no approver who hasn't edited it" in text(as_(ann).get(SUBMIT))
+def test_a_role_nobody_can_sign_is_named_before_submission(draft: Revision, ann: Person) -> None:
+    assert "Approver No one can sign this yet. There is no approver who hasn't edited it" in text(
+        sign_in(ann).get(SUBMIT)
+    )
 
 
-def test_submitting_freezes_the_draft_and_leads_to_the_review(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    browser = as_(ann)
+def test_submitting_freezes_the_draft_and_leads_to_the_review(draft: Revision, ann: Person) -> None:
+    browser = sign_in(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First version"}, follow=True)
     assert response.redirect_chain == [(REVIEW, 302)]
     assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt and Ivy Ives" in text(response)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 
-def test_errors_lead_to_their_field_and_stop_submission(as_: SignInAs, draft: Revision, ann: Person) -> None:
+def test_errors_lead_to_their_field_and_stop_submission(draft: Revision, ann: Person) -> None:
     save_section(draft, "overview", {}, by=ann)
-    browser = as_(ann)
+    browser = sign_in(ann)
     page = browser.get(SUBMIT)
     assert f'href="{BASE}/design/?edit=overview.purpose"' in page.content.decode()
     response = browser.post(SUBMIT, form(page, "submit") | {"change_note": "Try"})
@@ -93,9 +81,9 @@ def with_a_warning(draft: Revision, ann: Person) -> Revision:
 
 @pytest.mark.slow
 def test_each_warning_asks_for_a_justification_that_reviewers_read(
-    as_: SignInAs, with_a_warning: Revision, ann: Person, cora: Person
+    with_a_warning: Revision, ann: Person, cora: Person
 ) -> None:
-    browser = as_(ann)
+    browser = sign_in(ann)
     page = browser.get(SUBMIT)
     justification_fields = [name for name in form(page, "submit") if name.startswith("why:")]
     assert len(justification_fields) == 1
@@ -104,18 +92,18 @@ def test_each_warning_asks_for_a_justification_that_reviewers_read(
     assert "A justification is missing." in text(response)
     assert form(response, "submit")["change_note"] == "First"
     browser.post(SUBMIT, form(response, "submit") | {justification_fields[0]: "The network is closed."})
-    assert "The network is closed." in text(as_(cora).get(REVIEW))
+    assert "The network is closed." in text(sign_in(cora).get(REVIEW))
 
 
-def test_submission_requires_a_change_note(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    browser = as_(ann)
+def test_submission_requires_a_change_note(draft: Revision, ann: Person) -> None:
+    browser = sign_in(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "  "})
     assert response.status_code == 400
     assert "The note is missing. Write a few words." in text(response)
 
 
-def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    browser = as_(ann)
+def test_a_draft_saved_meanwhile_is_not_submitted_unread(draft: Revision, ann: Person) -> None:
+    browser = sign_in(ann)
     typed = form(browser.get(SUBMIT), "submit") | {"change_note": "First"}
     save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
     stale = browser.post(SUBMIT, typed)
@@ -127,24 +115,24 @@ def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: SignInAs, draft: R
 
 @pytest.mark.slow
 @pytest.mark.parametrize("post", [{}, {"etag": "\x00", "change_note": "x"}, {"change_note": "\x00", "why:": "x"}])
-def test_odd_submissions_submit_nothing(as_: SignInAs, draft: Revision, ann: Person, post: dict[str, str]) -> None:
-    assert as_(ann).post(SUBMIT, post).status_code in (409, 400)
+def test_odd_submissions_submit_nothing(draft: Revision, ann: Person, post: dict[str, str]) -> None:
+    assert sign_in(ann).post(SUBMIT, post).status_code in (409, 400)
     assert Revision.objects.get(pk=draft.pk).state == "draft"
 
 
 # --- reviewing --------------------------------------------------------------------------------------------------------
 
 
-def test_review_page_without_a_review_leads_to_the_draft(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    page = as_(ann).get(REVIEW, follow=True)
+def test_review_page_without_a_review_leads_to_the_draft(draft: Revision, ann: Person) -> None:
+    page = sign_in(ann).get(REVIEW, follow=True)
     assert page.redirect_chain == [(f"{BASE}/changes/", 302)]
     assert "Submit 0.1 for review" in text(page)
 
 
 @pytest.mark.slow
-def test_review_page_query_counts(as_: SignInAs, review: Review, cora: Person, sign: Signs) -> None:
+def test_review_page_query_counts(review: Review, cora: Person, sign: Signs) -> None:
     sign(review, "author", "provider_lead")
-    browser = as_(cora)
+    browser = sign_in(cora)
     with QueryLimit(40):
         assert browser.get(REVIEW).status_code == 200
     with QueryLimit(20):
@@ -157,10 +145,11 @@ def list_offered_roles(page: Any) -> list[str]:
 
 @pytest.mark.slow
 def test_each_person_is_offered_the_role_they_hold(
-    as_: SignInAs, review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
+    review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
     seen = {
-        person.username: list_offered_roles(as_(person).get(REVIEW)) for person in (ann, cora, paul, ivy, zoe, mallory)
+        person.username: list_offered_roles(sign_in(person).get(REVIEW))
+        for person in (ann, cora, paul, ivy, zoe, mallory)
     }
     assert seen == {
         "ann": ["author"],
@@ -173,10 +162,8 @@ def test_each_person_is_offered_the_role_they_hold(
 
 
 @pytest.mark.slow
-def test_user_without_roles_reads_a_review_but_cannot_act(
-    as_: SignInAs, review: Review, mallory: Person, zoe: Person
-) -> None:
-    browser = as_(mallory)
+def test_user_without_roles_reads_a_review_but_cannot_act(review: Review, mallory: Person, zoe: Person) -> None:
+    browser = sign_in(mallory)
     page = text(browser.get(REVIEW))
     assert "Only approvers can sign this." in page
     assert "Request changes" not in page
@@ -199,24 +186,22 @@ def test_anonymous_user_is_redirected_to_sign_in(client: Client, review: Review,
         assert (response.status_code, response["Location"].split("?")[0]) == (302, "/sign-in/")
 
 
-def test_changes_are_requested_with_a_comment(
-    as_: SignInAs, review: Review, cora: Person, ann: Person, sign: Signs
-) -> None:
+def test_changes_are_requested_with_a_comment(review: Review, cora: Person, ann: Person, sign: Signs) -> None:
     sign(review, "author")
-    browser = as_(cora)
+    browser = sign_in(cora)
     form_data = {"act": "request-changes", "review": str(review.pk)}
     response = browser.post(REVIEW, form_data | {"words": " "})
     assert response.status_code == 400
     assert "The comment is missing. Write a few words." in text(response)
     assert browser.post(REVIEW, form_data | {"words": "Fewer retries, please."}).status_code == 302
-    page = text(as_(ann).get(REVIEW))
+    page = text(sign_in(ann).get(REVIEW))
     assert "Changes requested by Cora Cole" in page
     assert "Fewer retries, please." in page
     assert "Void: Changes requested by Cora Cole" in page
 
 
-def test_the_author_withdraws_with_a_reason(as_: SignInAs, review: Review, ann: Person) -> None:
-    browser = as_(ann)
+def test_the_author_withdraws_with_a_reason(review: Review, ann: Person) -> None:
+    browser = sign_in(ann)
     browser.post(REVIEW, {"act": "withdraw", "words": "One field is wrong.", "review": str(review.pk)})
     assert Review.objects.get(pk=review.pk).state == "withdrawn"
     late = browser.post(REVIEW, {"act": "withdraw", "words": "Again.", "review": str(review.pk)})
@@ -228,21 +213,19 @@ def test_the_author_withdraws_with_a_reason(as_: SignInAs, review: Review, ann: 
 @pytest.mark.parametrize(
     "post", [{}, {"act": "withdraw"}, {"act": "approve", "review": "1"}, {"act": "withdraw", "review": "²\x00"}]
 )
-def test_invalid_review_actions_change_nothing(
-    as_: SignInAs, review: Review, ann: Person, post: dict[str, str]
-) -> None:
-    assert as_(ann).post(REVIEW, post).status_code == 400
+def test_invalid_review_actions_change_nothing(review: Review, ann: Person, post: dict[str, str]) -> None:
+    assert sign_in(ann).post(REVIEW, post).status_code == 400
     assert Review.objects.get(pk=review.pk).is_open
 
 
 def test_older_rounds_stay_visible_with_their_void_signatures(
-    as_: SignInAs, review: Review, draft: Revision, ann: Person, sign: Signs
+    review: Review, draft: Revision, ann: Person, sign: Signs
 ) -> None:
     sign(review, "author", "consumer_lead")
     reviews.withdraw(review, by=ann, reason="Again, better")
     fresh = save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second try")
-    browser = as_(ann)
+    browser = sign_in(ann)
     newest = text(browser.get(REVIEW))
     assert f"submitted {second.version}" in newest
     assert "Signatures 0 of 5" in newest
@@ -253,13 +236,11 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
     assert browser.get(REVIEW, {"version": "\x00"}).status_code == 404
 
 
-def test_an_ended_round_shows_the_reviewed_version(
-    as_: SignInAs, review: Review, draft: Revision, ann: Person, sign: Signs
-) -> None:
+def test_an_ended_round_shows_the_reviewed_version(review: Review, draft: Revision, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=ann, reason="Again, better")
     save_section(draft, "overview", landscape.build_document()["overview"] | {"purpose": "Something else."}, by=ann)
-    browser = as_(ann)
+    browser = sign_in(ann)
     assert "Take the customer's money once" in text(browser.get(REVIEW))
     page = browser.get(f"{BASE}/?revision={review.version}")
     assert "Take the customer's money once" in text(page)
@@ -274,27 +255,25 @@ def test_an_ended_round_shows_the_reviewed_version(
 
 @pytest.mark.slow
 def test_new_round_shows_void_signatures_and_reason_to_sign_again(
-    as_: SignInAs, review: Review, draft: Revision, ann: Person, paul: Person, cora: Person, sign: Signs
+    review: Review, draft: Revision, ann: Person, paul: Person, cora: Person, sign: Signs
 ) -> None:
     sign(review, "consumer_lead", "provider_lead")
     reviews.withdraw(review, by=ann, reason="Again, better")
     fresh = save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
     submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second try")
-    page = text(as_(paul).get(REVIEW))
+    page = text(sign_in(paul).get(REVIEW))
     assert "You signed an earlier round. Since then Service levels changed, which your role covers." in page
     assert page.count("Round 1. Void: Withdrawn by Ann Archer: Again, better") == 2
-    assert "You signed an earlier round" not in text(as_(cora).get(REVIEW))
+    assert "You signed an earlier round" not in text(sign_in(cora).get(REVIEW))
 
 
-def test_changes_are_shown_against_the_revision_in_force(
-    as_: SignInAs, approved: Integration, ann: Person, cora: Person
-) -> None:
+def test_changes_are_shown_against_the_revision_in_force(approved: Integration, ann: Person, cora: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     contracts = landscape.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 1
     draft = save_section(draft, "contracts", contracts, by=ann)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
-    page = text(as_(cora).get(REVIEW))
+    page = text(sign_in(cora).get(REVIEW))
     assert "1 change since 1.0" in page
     assert "Calls to the provider at worst 3 → 2" in page
     assert "Effects on other integrations" not in page
@@ -302,7 +281,7 @@ def test_changes_are_shown_against_the_revision_in_force(
 
 @pytest.mark.slow
 def test_submit_and_review_pages_show_effects_on_other_integrations(
-    as_: SignInAs, approved: Integration, ann: Person, cora: Person
+    approved: Integration, ann: Person, cora: Person
 ) -> None:
     shop = landscape.build_document()
     shop["parties"][0]["system"], shop["parties"][1]["system"] = "shop", "order-service"
@@ -314,7 +293,7 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
     effect = (
         "One call from shop can become 6 calls to Payment Service (9 before): shop → Order Service → Payment Service."
     )
-    browser = as_(ann)
+    browser = sign_in(ann)
     submit_page = browser.get(SUBMIT)
     justifications = {name: "As before." for name in form(submit_page, "submit") if name.startswith("why:")}
     assert (
@@ -323,18 +302,18 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
         ).status_code
         == 302
     )
-    for page in (submit_page, as_(cora).get(REVIEW)):
+    for page in (submit_page, sign_in(cora).get(REVIEW)):
         assert effect in text(page).partition("What gets better")[2]
         assert "Max retries" in text(page).partition("What gets better")[0]
         assert 'href="/integrations/shop-to-orders/design/?revision=0.1#' in page.content.decode()
 
 
 @pytest.mark.slow
-def test_submit_shows_the_change_and_then_what_gets_worse(approved: Integration, ann: Person, as_: Any) -> None:
+def test_submit_shows_the_change_and_then_what_gets_worse(approved: Integration, ann: Person) -> None:
     contracts = landscape.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 4
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
-    change, worse = text(as_(ann).get(SUBMIT)).split("What gets worse")
+    change, worse = text(sign_in(ann).get(SUBMIT)).split("What gets worse")
     assert "Max retries" in change
     assert "worst-case time per call" in worse
 
@@ -344,11 +323,11 @@ def test_submit_shows_the_change_and_then_what_gets_worse(approved: Integration,
 
 @pytest.mark.slow
 def test_fifth_signature_approves_and_releases_the_version(
-    as_: SignInAs, review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person
+    review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person
 ) -> None:
     people = {"author": ann, "consumer_lead": cora, "provider_lead": paul, "platform": ivy, "approver": zoe}
     for role, person in people.items():
-        browser = as_(person)
+        browser = sign_in(person)
         page = browser.get(build_sign_url(role), {"seen": review.content_hash})
         last = role == "approver"
         assert (
@@ -362,15 +341,15 @@ def test_fifth_signature_approves_and_releases_the_version(
     assert Release.objects.count() == 3
 
 
-def test_sign_page_shows_the_statement_and_hash(as_: SignInAs, review: Review, cora: Person) -> None:
-    page = text(as_(cora).get(build_sign_url("consumer_lead")))
+def test_sign_page_shows_the_statement_and_hash(review: Review, cora: Person) -> None:
+    page = text(sign_in(cora).get(build_sign_url("consumer_lead")))
     assert "My team accepts the consumer's obligations" in page
     assert review.content_hash in page
     assert "After you, 4 signatures are still missing before it is approved." in page
 
 
-def test_a_wrong_password_signs_nothing(as_: SignInAs, review: Review, cora: Person) -> None:
-    browser = as_(cora)
+def test_a_wrong_password_signs_nothing(review: Review, cora: Person) -> None:
+    browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead")))
     for password in ("wrong", "", "\x00"):
         response = browser.post(build_sign_url("consumer_lead"), typed | {"password": password})
@@ -380,9 +359,9 @@ def test_a_wrong_password_signs_nothing(as_: SignInAs, review: Review, cora: Per
 
 
 def test_signing_is_refused_if_the_text_changed_meanwhile(
-    as_: SignInAs, review: Review, draft: Revision, ann: Person, cora: Person
+    review: Review, draft: Revision, ann: Person, cora: Person
 ) -> None:
-    browser = as_(cora)
+    browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"), {"seen": review.content_hash})) | {"password": "cora"}
     reviews.withdraw(review, by=ann, reason="Better")
     fresh = save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
@@ -397,10 +376,8 @@ def test_signing_is_refused_if_the_text_changed_meanwhile(
     assert not SignOff.objects.exists()
 
 
-def test_signing_is_refused_if_a_new_round_started(
-    as_: SignInAs, review: Review, draft: Revision, ann: Person, cora: Person
-) -> None:
-    browser = as_(cora)
+def test_signing_is_refused_if_a_new_round_started(review: Review, draft: Revision, ann: Person, cora: Person) -> None:
+    browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
     reviews.withdraw(review, by=ann, reason="Another reason for it")
     fresh = Revision.objects.get(pk=draft.pk)
@@ -412,8 +389,8 @@ def test_signing_is_refused_if_a_new_round_started(
     assert not SignOff.objects.exists()
 
 
-def test_a_review_that_ended_meanwhile_is_not_signed(as_: SignInAs, review: Review, ann: Person, cora: Person) -> None:
-    browser = as_(cora)
+def test_a_review_that_ended_meanwhile_is_not_signed(review: Review, ann: Person, cora: Person) -> None:
+    browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
     reviews.withdraw(review, by=ann, reason="Better")
     response = browser.post(build_sign_url("consumer_lead"), typed)
@@ -421,8 +398,8 @@ def test_a_review_that_ended_meanwhile_is_not_signed(as_: SignInAs, review: Revi
     assert "This review has ended: withdrawn by Ann Archer" in text(response)
 
 
-def test_nobody_signs_twice(as_: SignInAs, review: Review, cora: Person, sign: Signs) -> None:
-    browser = as_(cora)
+def test_nobody_signs_twice(review: Review, cora: Person, sign: Signs) -> None:
+    browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
     sign(review, "consumer_lead")
     assert browser.post(build_sign_url("consumer_lead"), typed).status_code == 409
@@ -432,26 +409,26 @@ def test_nobody_signs_twice(as_: SignInAs, review: Review, cora: Person, sign: S
 
 
 @pytest.mark.parametrize("post", [{}, {"seen": "\x00"}, {"seen": "x" * 500, "password": "cora"}])
-def test_odd_signatures_sign_nothing(as_: SignInAs, review: Review, cora: Person, post: dict[str, str]) -> None:
-    assert as_(cora).post(build_sign_url("consumer_lead"), post).status_code in (403, 409)
+def test_odd_signatures_sign_nothing(review: Review, cora: Person, post: dict[str, str]) -> None:
+    assert sign_in(cora).post(build_sign_url("consumer_lead"), post).status_code in (403, 409)
     assert not SignOff.objects.exists()
 
 
-def test_unknown_roles_are_not_found(as_: SignInAs, review: Review, cora: Person) -> None:
-    assert as_(cora).get(build_sign_url("king")).status_code == 404
+def test_unknown_roles_are_not_found(review: Review, cora: Person) -> None:
+    assert sign_in(cora).get(build_sign_url("king")).status_code == 404
 
 
-def test_nothing_is_signed_before_a_review(as_: SignInAs, draft: Revision, cora: Person) -> None:
-    assert as_(cora).get(build_sign_url("consumer_lead")).status_code == 404
+def test_nothing_is_signed_before_a_review(draft: Revision, cora: Person) -> None:
+    assert sign_in(cora).get(build_sign_url("consumer_lead")).status_code == 404
 
 
 @pytest.mark.slow
 def test_open_threads_hide_the_password_field_from_the_last_signer(
-    as_: SignInAs, review: Review, cora: Person, zoe: Person, sign: Signs
+    review: Review, cora: Person, zoe: Person, sign: Signs
 ) -> None:
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
     thread = threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-    browser = as_(zoe)
+    browser = sign_in(zoe)
     assert 'name="password"' not in browser.get(build_sign_url("approver")).content.decode()
     for url in (REVIEW, build_sign_url("approver")):
         assert "Whoever opened a comment can resolve it" in text(browser.get(url))
@@ -459,7 +436,7 @@ def test_open_threads_hide_the_password_field_from_the_last_signer(
     assert 'name="password"' in browser.get(build_sign_url("approver")).content.decode()
 
 
-def test_sign_action_comes_first_in_the_sidebar(as_: SignInAs, review: Review, cora: Person, mallory: Person) -> None:
-    side = as_(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
+def test_sign_action_comes_first_in_the_sidebar(review: Review, cora: Person, mallory: Person) -> None:
+    side = sign_in(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
     assert side.index("/review/sign/consumer_lead/") < side.index('id="signatures"')
-    assert f"{REVIEW}sign/" not in as_(mallory).get(REVIEW).content.decode()
+    assert f"{REVIEW}sign/" not in sign_in(mallory).get(REVIEW).content.decode()

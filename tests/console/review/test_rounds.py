@@ -6,7 +6,7 @@ from registry.formats.importers import Folder
 from registry.models import Revision
 from registry.services.authoring import description_updates
 from registry.services.review import reviews
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, parse, read_text
 from tests.console.review.rounds import REVIEW, submit_again
 
@@ -24,7 +24,7 @@ def list_new_values(page):
 @pytest.mark.slow
 @pytest.mark.parametrize("answer", ["signed", "returned", "opened"])
 def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
-    browser = browse(cora)
+    browser = sign_in(cora)
     if answer == "signed":
         sign(review, "consumer_lead")
     elif answer == "returned":
@@ -40,13 +40,13 @@ def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
             assert list_new_values(page) == {"Pay the drivers."}
             assert f"since round 1, which you {answer}" in text(page)
     assert find_changes_url(browser.get(REVIEW), answer) == changes_url
-    assert list_new_values(browse(ann).get(changes_url)) == {"Pay the drivers."}
+    assert list_new_values(sign_in(ann).get(changes_url)) == {"Pay the drivers."}
 
 
 def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, ann, cora, sign):
     sign(review, "consumer_lead")
     second = submit_again(review, ann, purpose="Pay the drivers.")
-    browser = browse(cora)
+    browser = sign_in(cora)
     browser.get(REVIEW)
     submit_again(second, ann, project="Payouts")
     assert list_new_values(browser.get(f"{REVIEW}?since=seen")) == {"Pay the drivers.", "Payouts"}
@@ -56,7 +56,7 @@ def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, an
 @pytest.mark.parametrize("since", ["seen", "2", "3", "-1", "x", "\x00"])
 def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, since):
     submit_again(review, ann, purpose="Pay the drivers.")
-    browser = browse(cora)
+    browser = sign_in(cora)
     browser.get(REVIEW)
     assert read_text(parse(browser.get(REVIEW, {"since": since}).content).find(id="changes")) == "First version"
 
@@ -76,14 +76,14 @@ def test_a_changed_api_description_is_named_although_the_record_is_the_same(revi
     reviews.request_changes(second, by=cora, comment="That is the old one.")
     import_description(2)
     submit_again(second, ann)
-    page = text(browse(cora).get(f"{REVIEW}?since=seen"))
+    page = text(sign_in(cora).get(f"{REVIEW}?since=seen"))
     assert "No differences" not in page
     assert "The API description of payments-api has changed since that round." in page
 
 
 def test_the_next_rounds_note_starts_from_the_earlier_one(review, ann, cora):
     reviews.request_changes(review, by=cora, comment="Say why.")
-    Window(browse(ann)).type("overview.purpose", "Pay the drivers.")
-    note = parse(browse(ann).get(REVIEW.replace("review", "submit")).content).find(id="change_note")
+    Window(sign_in(ann)).type("overview.purpose", "Pay the drivers.")
+    note = parse(sign_in(ann).get(REVIEW.replace("review", "submit")).content).find(id="change_note")
     assert note.text == review.change_note != ""
     assert "print only the last one" in read_text(note.parent)

@@ -15,7 +15,7 @@ from registry.services.authoring import revisions
 from registry.services.review import reviews
 from registry.services.set_up import organisation
 from tests import landscape
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.services.review.signing_steps import submit
 
 BASE = "/integrations/orders-to-payments"
@@ -29,19 +29,19 @@ def send_submit_form(browser, **fields):
 
 @pytest.mark.slow
 def test_submitting_signs_as_author(draft, ann):
-    assert "Signed as author." in text(send_submit_form(browse(ann), password="ann"))
+    assert "Signed as author." in text(send_submit_form(sign_in(ann), password="ann"))
     assert SignOff.objects.get().role == "author"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("fields", [{"password": ""}, {"password": "ann", "later": "1"}])
 def test_the_author_can_sign_later(draft, ann, fields):
-    assert "Sign as author next." in text(send_submit_form(browse(ann), **fields))
+    assert "Sign as author next." in text(send_submit_form(sign_in(ann), **fields))
     assert not SignOff.objects.exists()
 
 
 def test_a_wrong_password_submits_nothing_and_keeps_the_note(draft, ann):
-    page = send_submit_form(browse(ann), password="wrong")
+    page = send_submit_form(sign_in(ann), password="wrong")
     assert "Not submitted. Wrong password." in text(page) and form(page, "submit")["change_note"] == "First"
     assert not Review.objects.exists()
     assert Event.objects.filter(kind="review.password_refused").count() == 1
@@ -49,16 +49,16 @@ def test_a_wrong_password_submits_nothing_and_keeps_the_note(draft, ann):
 
 def test_a_missing_address_in_production_is_said_before_the_first_approval(draft, ann):
     notice = "no URL for the provider in Production"
-    assert notice not in text(browse(ann).get(SUBMIT))
+    assert notice not in text(sign_in(ann).get(SUBMIT))
     document = copy.deepcopy(draft.document)
     [contract] = document["contracts"]
     contract["base_urls"] = [row for row in contract["base_urls"] if row["environment"] != "production"]
     revisions.save(draft, document, by=ann, if_match=draft.etag)
-    assert f"The contract payments-api has {notice}" in text(browse(ann).get(SUBMIT))
+    assert f"The contract payments-api has {notice}" in text(sign_in(ann).get(SUBMIT))
 
 
 def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, ada):
-    browser = browse(ann)
+    browser = sign_in(ann)
     fields = form(browser.get(SUBMIT), "submit") | {"change_note": "First", "password": "ann"}
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
@@ -70,39 +70,39 @@ def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, a
 def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     parties = [party | {"team": "checkout"} for party in landscape.DOCUMENT["parties"]]
     reviews.withdraw(submit(ann, parties=parties), by=ann, reason="Typo")
-    page = browse(ann).get(SUBMIT)
+    page = sign_in(ann).get(SUBMIT)
     assert [answer.strip() for name, answer in form(page, "submit").items() if name.startswith("why:")] == ["Agreed."]
     assert "from the last review" in text(page)
 
 
 def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy, zoe):
-    assert "can't finish" not in text(browse(ann).get(SUBMIT))
+    assert "can't finish" not in text(sign_in(ann).get(SUBMIT))
     Membership.objects.filter(person=ivy).update(person=cora)
     assert (
         "Consumer team lead and Platform/infra: 2 different people are needed, and only Cora Cole can sign. "
         "Ask an administrator to name a lead of Checkout."
-    ) in text(browse(ann).get(SUBMIT))
+    ) in text(sign_in(ann).get(SUBMIT))
 
 
 @pytest.mark.slow
 def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, ivy, ada):
     ivy.memberships.all().delete()
-    assert "Platform/infra: no one can sign this yet." in text(browse(ann).get(REVIEW))
+    assert "Platform/infra: no one can sign this yet." in text(sign_in(ann).get(REVIEW))
     restart = {"review": review.pk, "act": "restart", "words": "No platform team."}
-    assert browse(ann).post(REVIEW, restart).status_code == 403
+    assert sign_in(ann).post(REVIEW, restart).status_code == 403
     organisation.change(name="", review_mode="one_approver", by=ada)
-    browse(ada).post(REVIEW, restart)
-    page_text = text(browse(ann).get(REVIEW))
+    sign_in(ada).post(REVIEW, restart)
+    page_text = text(sign_in(ann).get(REVIEW))
     assert f"{ada.name} restarted this review under the current rules. No platform team." in page_text
     assert "Signatures 0 of 2" in page_text
-    assert "Restarted under the current rules" in text(browse(ann).get(f"{BASE}/changes/"))
+    assert "Restarted under the current rules" in text(sign_in(ann).get(f"{BASE}/changes/"))
 
 
 @pytest.mark.slow
 def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft, ann, ada, client, tmp_path):
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Version 1.0 is approved" in text(send_submit_form(browser, password="ann"))
     organisation.change(name="", review_mode="five_roles", by=ada)
     digest = draft.content_hash
@@ -128,7 +128,7 @@ def test_a_renamed_team_is_shown_by_its_name(draft, ann, cora):
     submit(ann, topology={})
     Team.objects.filter(slug="checkout").update(name="Shop")
     cora.memberships.all().delete()
-    assert "name a lead of Shop." in text(browse(ann).get(REVIEW))
+    assert "name a lead of Shop." in text(sign_in(ann).get(REVIEW))
     for page in (REVIEW, REVIEW.removesuffix("review/")):
-        content = browse(ann).get(page).content
+        content = sign_in(ann).get(page).content
         assert b"team Shop" in content and b"team checkout" not in content

@@ -15,7 +15,7 @@ from registry.services.review import evidence, reviews, verification
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.review.rounds import REVIEW, submit_again
 from tests.registry.services.review.signing_steps import submit
 
@@ -66,17 +66,17 @@ def test_the_lead_of_both_sides_withdraws_both(draft, ann, cora, sign):
 
 def test_both_acts_are_in_the_evidence_of_the_approval(review, sign, ann, cora, tmp_path):
     sign(review, "consumer_lead", "author")
-    assert "Withdraw my signature" in text(browse(cora).get(REVIEW))
-    page = text(browse(cora).post(WITHDRAW, {"review": review.pk, "reason": "Wrong tab"}, follow=True))
+    assert "Withdraw my signature" in text(sign_in(cora).get(REVIEW))
+    page = text(sign_in(cora).post(WITHDRAW, {"review": review.pk, "reason": "Wrong tab"}, follow=True))
     assert "Signatures 1 of 5" in page
     assert "Withdraw my signature" not in page
     assert Notice.objects.get(kind="review.signature_withdrawn").person == ann
     sign(review, "provider_lead", "platform", "approver")
     assert Review.objects.get().is_open
     sign(review, "consumer_lead")
-    assert browse(cora).post(WITHDRAW, {"review": review.pk}).status_code == 409
+    assert sign_in(cora).post(WITHDRAW, {"review": review.pk}).status_code == 409
     assert verification.verify(review.content_hash).is_genuine
-    assert "Signature withdrawn by Cora Cole: Wrong tab" in text(browse(ann).get(f"/verify/{review.content_hash}/"))
+    assert "Signature withdrawn by Cora Cole: Wrong tab" in text(sign_in(ann).get(f"/verify/{review.content_hash}/"))
     zipfile.ZipFile(io.BytesIO(evidence.build_bundle(Review.objects.get()))).extractall(tmp_path)
     [folder] = tmp_path.glob("evidence-*")
     assert BundleCheck(folder).run()

@@ -11,7 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
 from tests import database, landscape, letters, telemetry
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
 SET_UP = {"name": "Acme", "own_name": "Ada Adams", "environments": "Dev, QA, Prod", "review_mode": "alone"}
@@ -24,7 +24,7 @@ CONNECT = "/integrations/orders-to-payments/live/connect/"
 def founder(db):
     """The browser of the first administrator."""
     organisation.invite_first_administrator()
-    return browse(Person.objects.get(username="admin"))
+    return sign_in(Person.objects.get(username="admin"))
 
 
 @pytest.fixture
@@ -83,14 +83,14 @@ def test_the_set_up_page_names_what_is_wrong(founder, change, message):
 
 
 def test_an_existing_installation_is_not_asked_to_set_up(catalog, ada):
-    browser = browse(ada)
+    browser = sign_in(ada)
     assert "Set up" not in text(browser.get("/"))
     assert browser.get("/set-up/")["Location"] == "/organisation/"
 
 
 def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
     assert "Invite people Give them roles" in text(set_up.get("/"))
-    colleague = browse(landscape.create_person("bob", "Bob Brown"))
+    colleague = sign_in(landscape.create_person("bob", "Bob Brown"))
     assert "Invite people Done" in text(set_up.get("/"))
     assert "Set up Acme" not in text(colleague.get("/"))
     assert colleague.post("/set-up/hide/").status_code == 403
@@ -99,7 +99,7 @@ def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
 
 def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, settings):
     Organisation.objects.create(pk=1, name="Acme", shows_set_up_list=True)
-    browser = browse(ada)
+    browser = sign_in(ada)
     browser.post(CONNECT, {"system": "order-service", "environment": "staging", "days": "90"})
     letters.create_broker(catalog.environments["staging"])
     telemetry.connect("https://prometheus.example.com")
@@ -189,11 +189,11 @@ def test_events_are_named_from_publisher_to_reader(set_up):
 
 def test_a_name_that_two_systems_have_is_not_guessed(catalog, ann):
     System.objects.update(name="Core")
-    assert "Type its slug" in text(browse(ann).post(NEW, {"consumer": "core", "start": "rest"}))
+    assert "Type its slug" in text(sign_in(ann).post(NEW, {"consumer": "core", "start": "rest"}))
 
 
 def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
-    browse(ann).post(NEW, {"consumer": "order service", "provider": "payment-service", "start": "rest"})
+    sign_in(ann).post(NEW, {"consumer": "order service", "provider": "payment-service", "start": "rest"})
     parties = Revision.objects.get().record.parties
     assert [(party.system, party.team) for party in parties] == [
         ("order-service", "checkout"),
@@ -223,7 +223,7 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
 )
 def test_a_refusal_marks_one_field_and_adds_nothing_to_the_catalog(catalog, ann, change, field, message):
     sides = {"consumer": "Cart", "consumer_team": "checkout", "provider": "payment-service", "start": "rest"}
-    page = browse(ann).post(NEW, sides | change)
+    page = sign_in(ann).post(NEW, sides | change)
     assert (page.status_code, message in text(page)) == (400, True), text(page)
     assert re.findall(r'has-error">\s*<label for="(\w+)"', page.text) == [field]
     assert (System.objects.count(), Team.objects.count(), Integration.objects.count()) == (2, 3, 0)
@@ -234,7 +234,7 @@ def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog
     Person.objects.filter(pk=contractor.pk).update(is_external=True)
     contractor.memberships.create(team=catalog.teams["checkout"])
     sides = {"consumer": "order-service", "provider": "payment-service", "is_external": "on", "start": "rest"}
-    assert "Belongs to other teams" in text(browse(contractor).post(NEW, sides))
+    assert "Belongs to other teams" in text(sign_in(contractor).post(NEW, sides))
     assert not System.objects.filter(is_external=True).exists()
 
 
@@ -242,7 +242,7 @@ def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog
 
 
 def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, client):
-    browser = browse(ada)
+    browser = sign_in(ada)
     with QueryLimit(15):
         browser.get(CONNECT)
     page = browser.post(CONNECT, {"system": "order-service", "environment": "production", "days": "90"})
@@ -258,7 +258,7 @@ def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, 
     ("url", "action", "prefix"), [(CONNECT, CONNECT, ""), ("/account/", "/account/tokens/", "service-")]
 )
 def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
-    browser = browse(ada)
+    browser = sign_in(ada)
     environment = "staging" if url == CONNECT else Environment.objects.get(slug="staging").pk
 
     def fill_in():
@@ -278,14 +278,14 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     ("requested", "chosen"), [("", "production"), ("staging", "staging"), ("unknown", "production")]
 )
 def test_the_connect_page_keeps_the_environment(approved, ada, requested, chosen):
-    page = browse(ada).get(CONNECT, {"environment": requested})
+    page = sign_in(ada).get(CONNECT, {"environment": requested})
     assert f'<option value="{chosen}" selected>' in page.text
     assert "PROVIDER_URL=https://" in text(page)
 
 
 def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
     Environment.objects.filter(slug="staging").update(slug="qa", name="QA")
-    browser = browse(ada)
+    browser = sign_in(ada)
     issued = browser.post(CONNECT, {"system": "order-service", "environment": "qa", "days": "90"})
     for page in (browser.get(CONNECT, {"environment": "qa"}), issued):
         assert "PROVIDER_URL='paste the URL of the provider here'" in text(page)
@@ -297,15 +297,15 @@ def test_the_connect_page_prefers_an_environment_with_an_address(approved, ada):
     contract["base_urls"] = [{"environment": "production"}, {"environment": "staging", "url": "https://pay.example"}]
     with database.without_triggers():
         approved.revisions.update(document=revision.document)
-    assert '<option value="staging" selected>' in browse(ada).get(CONNECT).text
+    assert '<option value="staging" selected>' in sign_in(ada).get(CONNECT).text
 
 
 def test_only_administrators_get_a_token_on_the_connect_page(approved, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Ask an administrator for a service token" in text(browser.get(CONNECT))
     assert browser.post(CONNECT, {"system": "order-service", "environment": "staging", "days": "90"}).status_code == 403
     assert not Token.objects.exists()
 
 
 def test_calls_are_only_counted_before_the_first_approval(integration, ada):
-    assert "Nothing is signed yet, so the calls are only counted" in text(browse(ada).get(CONNECT))
+    assert "Nothing is signed yet, so the calls are only counted" in text(sign_in(ada).get(CONNECT))

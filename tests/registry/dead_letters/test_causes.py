@@ -17,7 +17,7 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetterGroup, Environment, RedriveJob
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.states import shared_fixture
 
 LISTENER = """org.springframework.kafka.listener.ListenerExecutionFailedException: Listener failed
@@ -138,13 +138,13 @@ def test_causes_are_sorted_by_open_messages_and_show_an_example_to_readers(sourc
     bookings = collect(source, 0, 0, 0)
     collect(source, 6, 6)
     url = reverse("source", args=[source.pk])
-    page = text(browse(ann).get(url))
+    page = text(sign_in(ann).get(url))
     assert page.index("BookingNotFoundException") < page.index("IllegalStateException Ledger period is closed")
     assert "shop.BookingNotFoundException" not in page
-    assert "Ledger period" not in text(browse(mallory).get(url))
+    assert "Ledger period" not in text(sign_in(mallory).get(url))
     actions.archive(source, [letter.pk for letter in bookings[:2]], reason="r", by=oncall)
     causes.recount_open()
-    page = text(browse(ann).get(url))
+    page = text(sign_in(ann).get(url))
     assert page.index("IllegalStateException") < page.index("BookingNotFoundException")
 
 
@@ -152,7 +152,7 @@ def test_merged_causes_take_future_messages_until_they_are_separated(source, onc
     first, second = (letter.group for letter in collect(source, 0, 1))
     with pytest.raises(NotAllowed):
         causes.merge(first, second, by=mallory)
-    client, url = browse(oncall), reverse("causes-change", args=[source.pk])
+    client, url = sign_in(oncall), reverse("causes-change", args=[source.pk])
     assert "Merge into" in text(client.get(reverse("cause", args=[source.pk, first.pk])))
     client.post(url, {"act": "merge", "group": first.pk, "into": second.pk})
     collect(source, 0)
@@ -211,7 +211,7 @@ def test_celery_tasks_are_separate_causes_with_their_own_ids(source):
 def test_plain_headers_give_a_cause_in_words(source, ops, headers, title):
     letters.collect(source, BrokerMessage("1", b"{}", tuple(headers.items())))
     assert source.groups.get().title == title
-    page = browse(ops).get(reverse("source", args=[source.pk]))
+    page = sign_in(ops).get(reverse("source", args=[source.pk]))
     assert title in text(page) and b"&lt;" not in page.content
 
 

@@ -19,7 +19,7 @@ from registry.design.record import DesignRecord
 from registry.models import Broker, Environment, Event, MessageSchema
 from registry.support.errors import Invalid
 from tests import landscape, letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.on_call import ops_on_call  # noqa: F401
 from tests.registry.dead_letters.sample_order import ORDER, ORDER_FIELDS
 from tests.serializers import ORDER_AVRO, Producer, answer_for
@@ -65,7 +65,7 @@ def test_avro_is_decoded_before_masking_and_indexing_and_stored_unchanged(source
         f"No {HIDDEN} here",
     )
     assert payloads.decrypt(letter).body == body
-    page = text(browse(ann).get(reverse("letter", args=[letter.pk])))
+    page = text(sign_in(ann).get(reverse("letter", args=[letter.pk])))
     assert "decoded from Avro (schema id 1)" in page
     assert "A-1042" in page
     assert "pat@example.com" not in page

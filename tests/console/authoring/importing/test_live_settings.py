@@ -3,7 +3,7 @@
 import pytest
 
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, load_revision, parse, read_text
 
 pytestmark = pytest.mark.slow
@@ -49,7 +49,7 @@ On the trial plan.
 
 @pytest.fixture
 def browser(ann, catalog):
-    return browse(ann)
+    return sign_in(ann)
 
 
 @pytest.mark.parametrize(

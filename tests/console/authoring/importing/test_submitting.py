@@ -10,7 +10,7 @@ from registry.design.record import documents
 from registry.models import Description, Integration, Review
 from registry.services.authoring import descriptions, revisions, verdicts
 from registry.services.review import submitting
-from tests.console.browsing import browse
+from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, insert_usual
 from tests.registry.formats.importers.corpus import LARGE_API, sample
 from tests.registry.formats.importers.described_calls import KEY, READ, WRITE, describe_calls, describe_place
@@ -25,7 +25,7 @@ ANSWERS = {"name": "Slots", "criticality": "low", "purpose": "Book", "own": "pay
 
 
 def import_draft(person, content, name, **answers):
-    browser = browse(person)
+    browser = sign_in(person)
     page = resubmit(browser, upload_file(browser, content, name), **ANSWERS)
     asked = {question: answer for question, answer in answers.items() if f'name="{question}"' in page.text}
     urls = page.context["preview"].urls
@@ -40,7 +40,7 @@ def test_a_description_only_needs_the_actions_of_its_errors(catalog, ann, name):
     draft = import_draft(ann, sample(name), name, topic="slots", envelope="none")
     for contract in draft.record.contracts:
         if contract.errors:
-            pointer, client = f"contracts[{contract.name}].errors", browse(ann)
+            pointer, client = f"contracts[{contract.name}].errors", sign_in(ann)
             assert (
                 f"Error handling, Error {contract.errors[0].status}" in client.get("/integrations/slots/submit/").text
             )
@@ -72,7 +72,7 @@ def test_correcting_an_earlier_import_is_not_a_breaking_change(catalog, ann, sig
     operations = {"get": {"security": [READ | KEY]}, "put": {"security": [WRITE | KEY]}}
     content = json.dumps(describe_calls({"/slots": operations}))
     draft = import_draft(ann, content, "slots.json")
-    browser = browse(ann)
+    browser = sign_in(ann)
     [description] = upload_file(browser, content, "slots.json", IMPORT).context["preview"].descriptions
     descriptions.remove(draft, description.name, by=ann)
     descriptions.save(draft, replace(description, document=read_as_before(description.document)), by=ann)
@@ -89,7 +89,7 @@ def test_correcting_an_earlier_import_is_not_a_breaking_change(catalog, ann, sig
 def test_the_same_file_is_not_saved_twice(catalog, ann, name):
     import_draft(ann, sample(name), name)
     stored = Description.objects.get()
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert resubmit(browser, upload_file(browser, sample(name), name, IMPORT), create="1").status_code == 302
     assert Description.objects.get() == stored
 

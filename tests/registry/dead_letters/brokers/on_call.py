@@ -10,14 +10,14 @@ from django.urls import reverse
 from registry.models import DeadLetterSource, Environment, Person, RedriveJob
 from registry.services.set_up import organisation
 from tests import background
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.letters import count_imbalance
 
 
 @pytest.fixture
 def founder(db):
     organisation.invite_first_administrator()
-    browser = browse(Person.objects.get())
+    browser = sign_in(Person.objects.get())
     fields = {"name": "Acme", "own_name": "Ada Adams", "environments": "Production", "review_mode": "alone"}
     assert browser.post("/set-up/", fields).status_code == 302
     yield browser

@@ -11,7 +11,7 @@ from django.urls import reverse
 from registry.dead_letters.collection import collecting
 from registry.models import DeadLetterSource, RedriveJob, Team
 from tests import background
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.file_host import file_host as file_host
 from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
@@ -35,8 +35,8 @@ class Incident:
 
     def __init__(self, catalog, administrator, lead, on_call, approver) -> None:
         self.environment, self.team = catalog.environments["production"], Team.objects.get(memberships__person=lead)
-        self.administrator, self.lead = browse(administrator), browse(lead)
-        self.on_call, self.approver = browse(on_call), browse(approver)
+        self.administrator, self.lead = sign_in(administrator), sign_in(lead)
+        self.on_call, self.approver = sign_in(on_call), sign_in(approver)
 
     def add_broker(self, **fields: str) -> str:
         """Return the URL of its queues."""

@@ -15,7 +15,7 @@ from registry.services.accounts import tokens
 from registry.support.errors import Invalid
 from tests import letters
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -69,13 +69,13 @@ def test_a_search_counts_the_messages_that_it_could_not_read(source, ann):
     letters.create_letter(source, body=b"\0\0\0\0\x07\x06A-1")
     letters.create_letter(source, body=b"not JSON, so hidden as a whole: A-1")
     payloads.delete([create_orders(source, 2)[0].pk])
-    page = text(browse(ann).get(reverse("source", args=[source.pk]), {"body": "A-1"}))
+    page = text(sign_in(ann).get(reverse("source", args=[source.pk]), {"body": "A-1"}))
     assert "3 more might match, but their content is masked or can't be read" in page
 
 
 def test_a_large_search_continues_in_the_worker_and_can_be_stopped(source, ann, slow_search):
     create_orders(source, 5)
-    client, query = browse(ann), "?body=A-1"
+    client, query = sign_in(ann), "?body=A-1"
     list_url, search_url = (reverse(name, args=[source.pk]) + query for name in ("source", "letters-search"))
     assert "Searched 2 of 5 messages. The search continues" in text(client.get(list_url))
     assert "Searched 2 of 5" in text(client.get(search_url, headers={"HX-Request": "true"}))
@@ -133,5 +133,5 @@ def test_a_field_made_searchable_later_is_indexed_for_stored_messages(source, an
     letters.collect(source, *(BrokerMessage(str(number), body) for number, body in enumerate(bodies)))
     source, selector = change_source(source, cora, searchable=["order"]), Selector(facts={"order": "A-1"})
     assert (selector.select(source).count(), selector.count_unindexed(source)) == (2, 1)
-    page = text(browse(ann).get(reverse("source", args=[source.pk]), {"fact": "order=A-1"}))
+    page = text(sign_in(ann).get(reverse("source", args=[source.pk]), {"fact": "order=A-1"}))
     assert "Not searched: 1 message whose fields" in page

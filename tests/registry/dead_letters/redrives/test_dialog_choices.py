@@ -7,7 +7,7 @@ from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import gathering, jobs
 from registry.models import Broker, DeadLetterSource, RedriveJob
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.brokers.on_call import open_dialog, open_retry, submit
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import run_cycles
@@ -19,7 +19,7 @@ def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
     monkeypatch.setattr(gathering, "CHUNK", 2)
     for _ in range(5):
         letters.create_letter(source)
-    browser = browse(ops_on_call)
+    browser = sign_in(ops_on_call)
     for wrong_limit in ("0", "few"):
         page = submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="send", limit=wrong_limit)
         assert page.status_code == 400 and "Write a number such as 100" in text(page)
@@ -34,7 +34,7 @@ def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
 def test_group_is_named_once_and_only_it_is_waited_for(source, stream, ops_on_call):
     stream.client.xgroup_create(stream.name, "billing")
     letters.create_letter(source)
-    browser, field = browse(ops_on_call), f"group:{stream.name}"
+    browser, field = sign_in(ops_on_call), f"group:{stream.name}"
     submit(browser, open_dialog(browser, **{"to:none": stream.name}), "retry", act="send", **{field: "billing"})
     job = run_cycles(RedriveJob.objects.get())
     stream.consume("billing")
@@ -47,15 +47,15 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     DeadLetterSource.objects.update(masked=["email"])
     letter = letters.create_letter(source, body=b'{"email": "kim@example.com", "order": "A-17"}')
     run_cycles(start_redrive())
-    browser = browse(ops_on_call)
+    browser = sign_in(ops_on_call)
     for page in (open_retry(browser), browser.get(reverse("source", args=[source.pk]), {"state": "retrying"})):
         assert letter.wire_id in text(page) and '"order": "A-17"' in text(page) and "kim@" not in text(page)
-    assert "A-17" not in text(open_retry(browse(mallory)))
+    assert "A-17" not in text(open_retry(sign_in(mallory)))
 
 
 def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on_call):
     letters.create_letter(source, headers=(("error", "No price"), ("original_queue", stream.name)))
-    browser = browse(ops_on_call)
+    browser = sign_in(ops_on_call)
     dialog = open_dialog(browser, **{"to:none": stream.name})
     assert "teams to name it under Header mapping" in text(dialog)
     assert "error No price" in text(dialog).partition("What the consumer receives")[2]
@@ -67,6 +67,6 @@ def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on
 def test_a_mistyped_queue_is_a_problem_of_its_name(source, ada, monkeypatch):
     Broker.objects.update(kind="rabbitmq")
     monkeypatch.setattr(places, "fetch_queue_kinds", lambda broker: {"orders": "quorum"})
-    page = browse(ada).post(reverse("source-destinations", args=[source.pk]), {"topic": "ordres"})
+    page = sign_in(ada).post(reverse("source-destinations", args=[source.pk]), {"topic": "ordres"})
     assert "No queue of this name was found" in text(page)
     assert list(page.context["form"].errors) == ["topic"]

@@ -15,7 +15,7 @@ from registry.dead_letters.redrives import messages
 from registry.models import Broker, DeadLetterSource
 from registry.models.dead_letters.sources import CONVENTIONS
 from registry.services.accounts import tokens
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 
 OWN_FIELDS = [
@@ -88,7 +88,7 @@ def test_a_source_of_0_6_removes_mapped_fields_after_its_configuration_is_applie
 
 
 def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, start_redrive, cora):
-    client, url = browse(cora), reverse("source-conventions", args=[mapped_source.pk])
+    client, url = sign_in(cora), reverse("source-conventions", args=[mapped_source.pk])
     proposal = "Headers to remove: error, original_stream, tries"
     assert proposal in text(client.get(url))
 
@@ -101,7 +101,7 @@ def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, sta
 
 def test_a_source_of_0_6_removes_mapped_fields_until_that_is_turned_off(mapped_source, cora):
     DeadLetterSource.objects.update(removes_mapped_fields=True)
-    client, url = browse(cora), reverse("source-conventions", args=[mapped_source.pk])
+    client, url = sign_in(cora), reverse("source-conventions", args=[mapped_source.pk])
     fields = form(client.get(url), "conventions")
 
     assert "removes_mapped_fields" in fields

@@ -15,7 +15,7 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.support.errors import Conflict
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream
 
@@ -38,7 +38,7 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
     collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
-    page = text(browse(ops_on_call).get(reverse("redrive-new", args=[source.pk])))
+    page = text(sign_in(ops_on_call).get(reverse("redrive-new", args=[source.pk])))
     for sentence in (
         "Redrive 2 messages",
         "4 of the selected messages stay open",
@@ -149,7 +149,7 @@ def presumed(source: DeadLetterSource, start_redrive: StartRedrive) -> DeadLette
 def test_a_presumably_resolved_message_is_reopened_and_sent_again(
     presumed: DeadLetter, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
-    client, url = browse(ops_on_call), reverse("letter", args=[presumed.pk])
+    client, url = sign_in(ops_on_call), reverse("letter", args=[presumed.pk])
     assert 'value="reopen"' in client.get(url).text
     assert "Reopened" in text(client.post(url, {"act": "reopen", "why": "Its consumer was down"}, follow=True))
     assert redriving.drive(start_redrive()).state == "finished"

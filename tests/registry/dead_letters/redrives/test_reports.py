@@ -8,7 +8,7 @@ from registry.dead_letters.redrives import waves
 from registry.models import Event, Notice, OutboxMessage, Person
 from registry.services.audit import chat_messages
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 
 pytestmark = pytest.mark.slow
@@ -33,7 +33,7 @@ def test_result_is_told_once_when_the_messages_have_stayed_away(source, stream, 
     assert source.place in mail["subject"] and summary in mail["text"] and mail["text"].endswith(path)
     chat = chat_messages.build_message(Event.objects.get(kind="redrive.concluded"), None)
     assert chat.lines[1:] == (f"From {source.place} to {stream.name}", event_summary) and chat.url.endswith(path)
-    assert summary in text(browse(ops_on_call).get("/"))
+    assert summary in text(sign_in(ops_on_call).get("/"))
 
 
 def test_stalled_redrive_asks_one_question_that_one_click_answers(source, stream, start_redrive, ops_on_call):
@@ -42,7 +42,7 @@ def test_stalled_redrive_asks_one_question_that_one_click_answers(source, stream
     wait()
     question = "Nothing shows that the messages are taken. Is the consumer running?"
     assert list_reports() == [f"{question} Messages: 1 with an unknown result, 2 not sent."]
-    browser, url = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    browser, url = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     assert question in text(browser.get("/"))
     page = browser.get(url)
     assert page.content.decode().count('name="act"') == 2

@@ -11,7 +11,7 @@ from registry.dead_letters.redrives import jobs, results, returns, waves
 from registry.models import DeadLetterSource, RedriveJob
 from registry.support.errors import NotAllowed
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 from tests.registry.dead_letters.redrives.redriving import get_future_time, list_states
 
@@ -58,9 +58,9 @@ def test_message_that_the_group_only_passed_is_not_done(letter, source, stream, 
 
 @pytest.mark.parametrize(("act", "state"), [("all_done", "presumed_resolved"), ("all_reopened", "open")])
 def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory, act, state):
-    browser, url = browse(ops_on_call), reverse("redrive", args=[wait().pk])
+    browser, url = sign_in(ops_on_call), reverse("redrive", args=[wait().pk])
     fields = form(browser.get(url), "unknown-results") | {"act": act, "note": "I read their log"}
-    assert browse(mallory).post(url, fields).status_code == 403
+    assert sign_in(mallory).post(url, fields).status_code == 403
     assert browser.post(url, fields | {"note": ""}).status_code == 400
     assert browser.post(url, fields).status_code == 302
     assert list_states(source) == [state]
@@ -69,7 +69,7 @@ def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory
 
 def test_second_retry_is_judged_by_itself(letter, source, stream, ops_on_call, start_redrive):
     first_job = wait()
-    browser, url = browse(ops_on_call), reverse("letter", args=[letter.pk])
+    browser, url = sign_in(ops_on_call), reverse("letter", args=[letter.pk])
     assert "Sent, result unknown. The consumer group payment-workers has not taken it" in text(browser.get(url))
     assert browser.post(url, {"act": "retry"})["Location"] == reverse(
         "redrive-new", args=[source.pk], query={"letters": letter.pk}
@@ -133,7 +133,7 @@ def test_only_the_consumer_or_a_person_answers_the_question(source, stream, star
 
 def test_rate_of_a_running_retry_is_changed(source, start_redrive, ops_on_call):
     job = start_redrive(letters.create_letter(source), rate_per_minute=10)
-    browser, url = browse(ops_on_call), reverse("redrive", args=[job.pk])
+    browser, url = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     assert "Write 1 to" in text(browser.post(url, {"act": "change_rate", "rate_per_minute": "fast"}))
     assert "Rate 90 per minute" in text(browser.post(url, {"act": "change_rate", "rate_per_minute": "90"}, follow=True))
     RedriveJob.objects.update(needs_second=True)

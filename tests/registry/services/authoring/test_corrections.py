@@ -10,7 +10,7 @@ from registry.services.authoring import attachments, corrections, descriptions, 
 from registry.services.review import reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import states
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import form, sign_in, text
 from tests.drafts import save_section
 
 SLUG = "orders-to-payments"
@@ -30,11 +30,11 @@ def start_edit(integration, by, project="Typo"):
 
 def test_renaming_keeps_slug_signatures_and_served_settings(approved, ann):
     served = list(Release.objects.values_list("sha256", flat=True))
-    response = browse(ann).patch(API, {"name": " Zahlungen für Kunden "}, content_type="application/json")
+    response = sign_in(ann).patch(API, {"name": " Zahlungen für Kunden "}, content_type="application/json")
     assert (response.json()["name"], response.json()["slug"]) == ("Zahlungen für Kunden", SLUG)
     assert list(Release.objects.values_list("sha256", flat=True)) == served
-    assert "Zahlungen für Kunden" in text(browse(ann).get("/integrations/?q=kunden"))
-    assert "Zahlungen für Kunden" in text(browse(ann).get("/search/?q=kunden"))
+    assert "Zahlungen für Kunden" in text(sign_in(ann).get("/integrations/?q=kunden"))
+    assert "Zahlungen für Kunden" in text(sign_in(ann).get("/search/?q=kunden"))
     assert Event.objects.get(kind="integration.renamed").details["before"] == {"name": "Orders to payments"}
     verify_everything()
 
@@ -57,11 +57,11 @@ def test_only_writers_correct(draft, mallory):
 
 def test_a_discarded_draft_leaves_nothing_but_its_events(approved, ann):
     start_edit(approved, ann)
-    assert browse(ann).delete(f"{API}/revisions/draft").status_code == 204
+    assert sign_in(ann).delete(f"{API}/revisions/draft").status_code == 204
     approved.refresh_from_db()
     assert (approved.current_id, approved.project != "Typo") == (approved.in_force_id, True)
-    assert browse(ann).get(f"{API}/revisions/draft").status_code == 404
-    assert browse(ann).delete(f"{API}/revisions/1.0").status_code == 409
+    assert sign_in(ann).get(f"{API}/revisions/draft").status_code == 404
+    assert sign_in(ann).delete(f"{API}/revisions/1.0").status_code == 409
     assert revisions.start_draft(approved, by=ann).version == "1.1"
     verify_everything()
 
@@ -69,7 +69,7 @@ def test_a_discarded_draft_leaves_nothing_but_its_events(approved, ann):
 @pytest.mark.slow
 def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
-    browser = browse(ann)
+    browser = sign_in(ann)
     fields = form(browser.get(f"/integrations/{SLUG}/discard/"))
     save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     assert browser.post(f"/integrations/{SLUG}/discard/", fields).status_code >= 400
@@ -95,8 +95,8 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     with pytest.raises(Conflict, match="is discarded"):
         save_section(discarded, "sla", {}, by=ann, if_match=discarded.etag)
     for page in ("", "changes/", "review/", "design/", "design/?revision=1.2", "diff/?to=1.1"):
-        assert browse(ann).get(f"/integrations/{SLUG}/{page}", follow=True).status_code == 200, page
-    assert [row["state"] for row in browse(ann).get(f"{API}/revisions").json()["items"]] == ["discarded", "approved"]
+        assert sign_in(ann).get(f"/integrations/{SLUG}/{page}", follow=True).status_code == 200, page
+    assert [row["state"] for row in sign_in(ann).get(f"{API}/revisions").json()["items"]] == ["discarded", "approved"]
     sign(states.submit(start_edit(Integration.objects.get(), ann, "Better"), by=ann))
     assert Revision.objects.get(state="approved").version == "1.3"
     verify_everything()
@@ -119,13 +119,13 @@ def test_the_next_draft_inherits_no_description_from_a_discarded_one(approved, a
 def test_a_proposal_is_deleted_with_its_reviews_and_its_slug_is_free_again(review, ann, cora, sign):
     sign(review, "author")
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-    assert browse(ann).delete(API).status_code == 409
+    assert sign_in(ann).delete(API).status_code == 409
     reviews.request_changes(review, by=cora, comment="This exists already.")
-    assert browse(ann).delete(f"{API}/revisions/draft").status_code == 409
-    assert browse(ann).delete(API).status_code == 204
+    assert sign_in(ann).delete(f"{API}/revisions/draft").status_code == 409
+    assert sign_in(ann).delete(API).status_code == 204
     assert [model.objects.count() for model in (Integration, Revision, Review, Comment, Notice)] == [0] * 5
     assert Event.objects.filter(chain=SLUG).latest("sequence").kind == "integration.deleted"
-    assert "Integration deleted" in text(browse(ann).get("/trail/"))
+    assert "Integration deleted" in text(sign_in(ann).get("/trail/"))
     verify_everything()
     integrations.create(name="Again", slug=SLUG, by=ann)
     verify_everything()
@@ -133,12 +133,12 @@ def test_a_proposal_is_deleted_with_its_reviews_and_its_slug_is_free_again(revie
 
 def test_what_was_approved_is_never_deleted(approved, ann):
     revisions.start_draft(approved, by=ann)
-    assert "Retire it instead." in browse(ann).delete(API).content.decode()
+    assert "Retire it instead." in sign_in(ann).delete(API).content.decode()
 
 
 @pytest.mark.slow
 def test_the_console_renames_and_deletes(draft, ann):
-    browser = browse(ann)
+    browser = sign_in(ann)
     assert "Payments" in text(browser.post(f"/integrations/{SLUG}/rename/", {"name": "Payments"}, follow=True))
     page = browser.get(f"/integrations/{SLUG}/discard/")
     assert "Delete Payments? The draft, reviews and comments of orders-to-payments are lost" in text(page)
@@ -148,10 +148,10 @@ def test_the_console_renames_and_deletes(draft, ann):
 @pytest.mark.slow
 def test_a_system_is_deleted_once_nothing_uses_it(draft, ann, ada):
     url = "/systems/payment-service/delete/"
-    assert f'href="{url}"' in browse(ada).get("/systems/payment-service/edit/").content.decode()
-    assert "is in use by" in text(browse(ada).post(url, {"sent": ""}))
+    assert f'href="{url}"' in sign_in(ada).get("/systems/payment-service/edit/").content.decode()
+    assert "is in use by" in text(sign_in(ada).post(url, {"sent": ""}))
     corrections.delete(draft.integration, by=ann)
-    assert "Payment Service is deleted." in text(browse(ada).post(url, follow=True))
+    assert "Payment Service is deleted." in text(sign_in(ada).post(url, follow=True))
 
 
 @pytest.mark.slow

@@ -438,7 +438,7 @@ def test_external_users_do_not_learn_the_names_of_other_consumers(judge_sync, an
     erik.is_external = True
     erik.save()
     catalog.teams["checkout"].memberships.create(person=erik)
-    page = browsing.browse(erik).get(f"{PAGES}/design/")
+    page = browsing.sign_in(erik).get(f"{PAGES}/design/")
     assert "Another integration" in browsing.text(page)
     # The help texts of the fields are the same for everyone, and use the verb.
     assert "returns" not in page.text.replace(render_descriptions(), "").lower()

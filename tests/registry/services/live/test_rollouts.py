@@ -19,7 +19,7 @@ from registry.services.live.instances import Counters, IntegrationReport, Refusa
 from registry.services.review import submitting
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.fleet import SLUG, Fleet
 from tests.queries import QueryLimit
 from tests.registry.services.live import safeguarded
@@ -79,7 +79,7 @@ def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Per
 def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
     fleet.start()
     assert "Rollout started: 1.1" in text(
-        browse(fleet.by).get(reverse("integration", args=[fleet.integration.slug]), {"show": "checks"})
+        sign_in(fleet.by).get(reverse("integration", args=[fleet.integration.slug]), {"show": "checks"})
     )
 
 
@@ -124,7 +124,7 @@ def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet, ann, a
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Another consumer"))
     fleet.new = fleet.integration.revisions.latest("number")
-    page = text(browse(fleet.by).get(reverse("release", args=[SLUG]), {"environment": "production"}))
+    page = text(sign_in(fleet.by).get(reverse("release", args=[SLUG]), {"environment": "production"}))
     assert "No further release reaches orders-0, orders-1, orders-2 and orders-3." in page
     with pytest.raises(Conflict, match="removes a system"):
         fleet.start()
@@ -176,7 +176,7 @@ def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann:
 
 @pytest.mark.slow
 def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> None:
-    approver, release = browse(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
+    approver, release = sign_in(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}
     assert 'id="minutes-error"' in approver.post(release, form | {"minutes": "soon"}).content.decode()
     page = approver.post(release, form)["Location"]
@@ -186,8 +186,8 @@ def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> N
         assert "1.1 new 1 100 3 3.0%" in text(approver.get(page))
     assert approver.get(f"{reverse('releases-diff', args=[SLUG])}?environment=production&to=4")["Location"] == page
     assert page in approver.get(reverse("live", args=[SLUG])).content.decode()
-    assert 'name="act"' not in browse(mallory).get(page).content.decode()
-    assert browse(mallory).post(page, {"act": "roll-back"}).status_code == 403
+    assert 'name="act"' not in sign_in(mallory).get(page).content.decode()
+    assert sign_in(mallory).post(page, {"act": "roll-back"}).status_code == 403
     assert "3.0%" in text(approver.get(page, headers={"HX-Target": "progress"}))
     approver.post(page, {"act": "complete"})
     assert fleet.read_served_settings()["revision"] == "1.1"

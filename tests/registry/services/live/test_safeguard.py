@@ -13,7 +13,7 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.registry.services.live.safeguarded import report
 from tests.states import shared_fixture
@@ -95,10 +95,10 @@ def test_without_agreement_the_page_offers_to_roll_back(
     assert get_served_version() == "1.1"
     page = reverse("live", args=[second.slug])
     link = f"{reverse('roll-back', args=[second.slug])}?environment=production&amp;to=1"
-    response = browse(zoe).get(page)
+    response = sign_in(zoe).get(page)
     assert link in response.content.decode()
     assert "after 1.1 went live" in text(response)
-    assert link not in browse(mallory).get(page).content.decode()
+    assert link not in sign_in(mallory).get(page).content.decode()
 
 
 @WITH_ROLL_BACK
@@ -179,12 +179,12 @@ def test_an_alert_that_arrives_after_the_30_minutes_rolls_nothing_back(
 @WITH_ROLL_BACK
 def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integration, oncall: Person) -> None:
     report(oncall)
-    page = text(browse(oncall).get(reverse("integration", args=[second.slug]), {"show": "checks"}))
+    page = text(sign_in(oncall).get(reverse("integration", args=[second.slug]), {"show": "checks"}))
     assert "Rolled back: 1.0 just now in Production by the registry" in page
     assert page.count("by the registry") == 1
-    changes = text(browse(oncall).get(reverse("changes", args=[second.slug])))
+    changes = text(sign_in(oncall).get(reverse("changes", args=[second.slug])))
     assert "Rolled back to 1.0 in Production just now by the registry" in changes
-    assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get("/environments/production/").text)
+    assert re.search(r'"By">\s*the registry\s*<', sign_in(oncall).get("/environments/production/").text)
 
 
 @pytest.mark.slow

@@ -13,7 +13,7 @@ from registry.outgoing import outgoing_http
 from registry.services.live import pact_status, release_checks
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import background, landscape
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 
 TITLE = "Pact of order-service with payment-service"
 
@@ -114,7 +114,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
 
     def read_page() -> str:
         background.read_pact_brokers()
-        return text(browse(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"}))
+        return text(sign_in(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"}))
 
     monkeypatch.setattr(outgoing_http, "send", send)
     settings.CHECK_SECRETS = str(tmp_path)

@@ -10,7 +10,7 @@ from registry.models import Integration, Person
 from registry.services.monitoring import prometheus
 from registry.services.promql import ServerError
 from server.launching.ports import find_free_port
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.telemetry import run_canned_server
 
 
@@ -66,7 +66,7 @@ def test_the_page_opens_without_an_answer(
     settings.PROMETHEUS_URL = f"http://127.0.0.1:{find_free_port()}"
     ask = prometheus.fetch_current_values
     monkeypatch.setattr(prometheus, "fetch_current_values", lambda slug, names: ask(slug, ["orders_lag", *names]))
-    page = browse(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"})
+    page = sign_in(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"})
     assert page.status_code == 200
     assert "Prometheus does not respond" in text(page)
 

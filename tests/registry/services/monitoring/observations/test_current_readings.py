@@ -10,7 +10,7 @@ from registry.models import LeftOutCalls
 from registry.services.live import release_checks
 from registry.services.monitoring.observations import name_rules
 from tests import telemetry
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, istio, opentelemetry
 
 CONSUMER, PROVIDER = "order-service", "payment-service"
@@ -98,8 +98,8 @@ def test_no_source_takes_an_unknown_status_for_a_success(source, status):
 def test_what_is_not_known_says_why_and_never_passes(observe, approved, ann, case, reason):
     check = observe(case)
     assert check.state == "failed" and reason in check.text
-    overview = text(browse(ann).get(f"/integrations/{approved.slug}/"))
-    assert reason in overview and reason in text(browse(ann).get("/problems/"))
+    overview = text(sign_in(ann).get(f"/integrations/{approved.slug}/"))
+    assert reason in overview and reason in text(sign_in(ann).get("/problems/"))
     assert "agrees" not in overview and "0 % of calls failed" not in overview and "Error rate Not known" in overview
 
 
@@ -125,4 +125,4 @@ def test_each_call_is_in_a_pair_or_listed_as_left_out(observe, ann):
     listed = telemetry.list_entries("undesigned", "consumer", "provider", "calls_per_minute")
     assert listed == [("web", "cart", 1_400), ("web", "stock", 900), ("user", "profile", 11)]
     assert sorted(LeftOutCalls.objects.values_list("calls_per_minute", flat=True)) == [10, *range(12, 21)]
-    assert "13 These are queries of a database." in text(browse(ann).get("/problems/?source=left-out"))
+    assert "13 These are queries of a database." in text(sign_in(ann).get("/problems/?source=left-out"))

@@ -18,7 +18,7 @@ from registry.services.monitoring.observations import adopting, comparing, draft
 from registry.services.review import submitting
 from registry.telemetry.summary import Summary
 from tests import landscape, states, telemetry
-from tests.console.browsing import browse, text
+from tests.console.browsing import sign_in, text
 from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, histogram, istio, opentelemetry
 from tests.telemetry import list_entries
 
@@ -288,18 +288,18 @@ def test_an_edge_that_fails_stays_visible_without_an_error_level_until_it_is_acc
     observe("failing", sections={"sla": {}})
     entry = Observation.objects.current().get(title="Calls fail")
     url = reverse("observation-accept", args=[entry.pk])
-    assert browse(cora).post(url, {"days": 7, "reason": "Known"}).status_code == 403
-    assert browse(ann).post(url, {"days": 7}).status_code == 400
-    assert "Accepted until" in text(browse(ann).post(url, {"days": 7, "reason": "Known"}, follow=True))
+    assert sign_in(cora).post(url, {"days": 7, "reason": "Known"}).status_code == 403
+    assert sign_in(ann).post(url, {"days": 7}).status_code == 400
+    assert "Accepted until" in text(sign_in(ann).post(url, {"days": 7, "reason": "Known"}, follow=True))
     comparing.compare(at=NOW)
-    assert "Calls fail" not in text(browse(ann).get("/problems/?source=differences"))
-    browse(ann).post(url, {"days": 0})
-    assert "Calls fail" in text(browse(ann).get("/problems/?source=differences"))
+    assert "Calls fail" not in text(sign_in(ann).get("/problems/?source=differences"))
+    sign_in(ann).post(url, {"days": 0})
+    assert "Calls fail" in text(sign_in(ann).get("/problems/?source=differences"))
 
 
 def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, django_assert_max_num_queries):
     observe("failing")
-    browser, url = browse(ann), reverse("observed-calls", query=Observation.objects.get(kind="errors").query)
+    browser, url = sign_in(ann), reverse("observed-calls", query=Observation.objects.get(kind="errors").query)
     with django_assert_max_num_queries(15):
         page = browser.get(url)
     assert "700 calls in 7 minutes of traffic" in text(page) and f"{PROVIDER} from server_address" in text(page)
@@ -315,7 +315,7 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     baker.make(System, slug="batch")
     observe("week", url=f"http://{PROVIDER}", minutes=7 * 24 * 60)
     assert list_entries("silent", "title") == []
-    assert "0 % of the last seven days are read" in text(browse(ann).get("/problems/"))
+    assert "0 % of the last seven days are read" in text(sign_in(ann).get("/problems/"))
     while TelemetryServer.objects.get().past:
         past.read_due(*past.list_due_servers())
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
