@@ -8,4 +8,6 @@ from server.places import PROJECT
 def iter_modules(*folders):
     for folder in folders:
         for path in sorted((PROJECT / folder).rglob("*.py")):
+            if "node_modules" in path.parts:
+                continue
             yield path.relative_to(PROJECT).as_posix(), ast.parse(path.read_text())

@@ -180,3 +180,11 @@ def test_only_monitoring_names_the_tables_of_calls():
     # The front stores reports without Django's models.
     writers = {"delivery/report_store", "delivery/totals"}
     assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}
+
+
+def test_no_test_file_is_imported():
+    imported = []
+    for folder in ("tests", "bench", "sdk/python/tests"):
+        for path, tree in iter_modules(folder):
+            imported += [(path, name) for name in list_imports(path, tree) if ".test_" in f".{name}"]
+    assert imported == []

@@ -1,6 +1,5 @@
 """Starts real servers once for all tests, before Django reads its settings. All xdist workers share them."""
 
-import builtins
 import gc
 import os
 import secrets
@@ -18,7 +17,6 @@ from hypothesis.internal.constants_ast import Constants
 from server.launching.embedded import Postgres, Valkey
 from tests.support import template_database
 
-PLAIN_IMPORT = builtins.__import__
 PREFIX = "registry-tests-"
 settings.register_profile(
     "explore", derandomize=False, max_examples=1_000, deadline=None, suppress_health_check=list(HealthCheck)
@@ -73,8 +71,6 @@ def pytest_collection() -> None:
 
 def pytest_collection_finish() -> None:
     """Exclude imported modules from garbage collection, because they are needed until the end."""
-    # pact-python wraps every import statement twice, to warn of a style of importing it.
-    builtins.__import__ = PLAIN_IMPORT
     gc.freeze()
     gc.set_threshold(100_000, 50, 100)
 

@@ -8,8 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from pact import Verifier
-from pact.types import Message
 
 from registry.design.record import DesignRecord
 from registry.formats.exporters.pact import build_pacts, list_titles
@@ -111,6 +109,9 @@ def write_pacts(folder: Path) -> dict[tuple[str, str], Path]:
 def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_faithful: bool, tmp_path: Path) -> None:
     url, provider = served
     file = write_pacts(tmp_path)["Orders", "Payments"]
+    # Once pact is loaded, it wraps every import statement. So only the tests that need it load it.
+    from pact import Verifier
+
     verifier = Verifier("Payments", "127.0.0.1").add_source(file).add_transport(url=url)
     if is_faithful:
         verifier.verify()
@@ -142,6 +143,9 @@ def test_the_example_of_the_manual_verifies_a_provider(served, tmp_path, monkeyp
 def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) -> None:
     file = write_pacts(tmp_path)["mail-service", "Orders"]
     message = json.dumps(EVENT | {"data": {"orderId": order_id}}).encode()
+    from pact import Verifier
+    from pact.types import Message
+
     published = Message(contents=message, content_type="application/cloudevents+json", metadata=None)
     verifier = Verifier("Orders").add_source(file).message_handler({"order.PLACED": lambda **_: published})
     if order_id == "o-999":
