@@ -45,6 +45,11 @@ class Card:
         """Whether it tells no messages apart."""
         return all(bar.count == bar.total for bar in self.bars)
 
+    @property
+    def has_one_value(self) -> bool:
+        """Such a card says little, so it comes last."""
+        return len(self.bars) == 1
+
 
 def build_error_card(sample: list[DeadLetter], filters: LetterFilters) -> Card:
     counts = Counter(letter.group_id for letter in sample)

@@ -128,7 +128,7 @@ def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[st
     matches = queue_matches.load(source, filters, get_user(request), read_cursor(request.GET))
     fields = shared_values.read_fields(source, matches.sample).values()
     cards = [queue_cards.build_field_card(field, len(fields), filters) for field in shared_values.count(fields)]
-    varied_cards = [card for card in cards if not card.is_common]
+    varied_cards = sorted((card for card in cards if not card.is_common), key=lambda card: card.has_one_value)
     common_cards = [card for card in cards if card.is_common]
     rows = queue_rows.build_rows(source, matches.page.rows, [card.path for card in varied_cards or common_cards])
     column_cards = queue_cards.build_column_cards(matches.sample, filters, cards)
@@ -144,7 +144,9 @@ def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[st
         "max_counted": MAX_COUNTED,
         "read_count": len(fields),
         "error_card": queue_cards.build_error_card(matches.sample, filters),
-        "cards": shorten([*column_cards, *varied_cards], MAX_CARDS, "fields"),
+        "cards": shorten(
+            sorted([*column_cards, *varied_cards], key=lambda card: card.has_one_value), MAX_CARDS, "fields"
+        ),
         "common_cards": shorten(common_cards, MAX_CARDS, "fields"),
         "unknown_fields": _list_unknown_fields(filters, fields),
         "any_term_query": filters.change(search=search_terms.write([list(chain(*filters.clauses))])).query,
