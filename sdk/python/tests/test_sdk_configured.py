@@ -81,10 +81,11 @@ def list_differences(clients, modes, settings):
         for client, situation, signed in product(clients, SITUATIONS, [(), *product(modes, settings)]):
             runs[client, situation, *signed] = pool.submit(observe, provider, client, situation, *signed)
             time.sleep(0.02)  # calls that all start at once would spend their time waiting for the processor
-    differences = []
+    differences, repeats_end_at = [], time.monotonic() + 120
     for client, situation, mode, setting in product(clients, SITUATIONS, modes, settings):
         live, plain = runs[client, situation, mode, setting].result(), runs[client, situation].result()
-        if not live.strangers and live.writes <= 1 and not is_right(live, plain, situation, setting):
+        may_repeat = not live.strangers and live.writes <= 1 and time.monotonic() < repeats_end_at
+        if may_repeat and not is_right(live, plain, situation, setting):
             # Many calls at once can miss a deadline on a busy machine, so this pair runs again alone.
             with PlayingProvider() as provider:
                 plain = observe(provider, client, situation)
