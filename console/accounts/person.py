@@ -96,6 +96,8 @@ def _find_ending(kind: holdings.Kind, rows: list[Any], administrator: Person | N
     ending = ENDINGS.get(kind)
     if ending is None or administrator is None:
         return None
+    if kind is holdings.ROLES and rows[0].person_id == administrator.pk:
+        return None
     if ending.is_allowed and not all(ending.is_allowed(administrator, row) for row in rows):
         return None
     return ending

@@ -35,10 +35,11 @@ class GrantsForm(forms.Form):
     is_staff = forms.BooleanField(label="Staff", required=False, help_text="Can open /admin/.")
 
     def __init__(self, *args: Any, person: Person) -> None:
-        granted = dict(person.user_permissions.values_list("codename", "name"))
+        granted = list(person.user_permissions.all())
         flags = {"is_superuser": person.is_superuser, "is_staff": person.is_staff}
-        super().__init__(*args, initial={**flags, "codenames": list(granted)})
-        choices = dict(grants.select_useful_permissions().values_list("codename", "name")) | granted
+        super().__init__(*args, initial={**flags, "codenames": [permission.codename for permission in granted]})
+        offered = (*grants.select_useful_permissions(), *granted)
+        choices = {permission.codename: grants.describe_permission(permission) for permission in offered}
         self.fields["codenames"] = forms.MultipleChoiceField(
             label="Direct permissions", choices=choices.items(), required=False, widget=forms.CheckboxSelectMultiple
         )

@@ -10,7 +10,9 @@ from server.places import PROJECT
 from tests import pictures
 
 DOCS = PROJECT / "docs"
-PAGES = sorted(str(page.relative_to(DOCS)) for page in DOCS.glob("*/*.md") if page.parent.name not in ("adr", "development"))
+PAGES = sorted(
+    str(page.relative_to(DOCS)) for page in DOCS.glob("*/*.md") if page.parent.name not in ("adr", "development")
+)
 # A reader works through everything that an upgrade changes, so that page isn't split.
 TASK_PAGES = [name for name in PAGES if not name.startswith("reference/") and name != "operate/upgrade.md"]
 MAX_WORDS = 900

@@ -139,6 +139,7 @@ def load_people() -> dict[str, Person]:
                 "last_name": last,
                 "email": f"{demo_person.username}@groenmarkt.example",
                 "password": password,
+                "date_joined": timezone.now() - timedelta(days=365),
                 "is_staff": demo_person.staff,
                 "is_superuser": demo_person.staff,
                 "is_external": demo_person.external,

@@ -4,6 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any
 
+from django.apps import apps
 from django.contrib.auth.models import Group, Permission
 from django.db import transaction
 from django.db.models import QuerySet
@@ -35,6 +36,14 @@ class Grants:
 def load(person: Person) -> Grants:
     codenames = frozenset(person.user_permissions.values_list("codename", flat=True))
     return Grants(person.is_superuser, person.is_staff, codenames)
+
+
+def describe_permission(permission: Permission) -> str:
+    """Django doesn't update a stored name when the model words it anew."""
+    for model in apps.get_app_config("registry").get_models():
+        if name := dict(model._meta.permissions).get(permission.codename):
+            return str(name)
+    return permission.name
 
 
 def select_useful_permissions() -> QuerySet[Permission]:

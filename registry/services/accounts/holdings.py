@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry import models
 from registry.models import Person, Token
-from registry.services.accounts import delegations
+from registry.services.accounts import delegations, grants
 from registry.support import streaming
 from registry.support.page_paths import build_path
 
@@ -58,7 +58,7 @@ def _describe_account(person: Person) -> Holding:
 
 
 def _describe_role(link: Any) -> Holding:
-    rights = [permission.name for permission in link.group.permissions.all()]
+    rights = map(grants.describe_permission, link.group.permissions.all())
     return Holding(link.group.name, ". ".join(rights) or "No permissions")
 
 
@@ -120,7 +120,7 @@ PERMISSIONS = Kind(
     "Direct permissions",
     "person",
     lambda: Person.user_permissions.through.objects.select_related("permission"),
-    lambda row: Holding(row.permission.codename, row.permission.name),
+    lambda row: Holding(row.permission.codename, grants.describe_permission(row.permission)),
 )
 RIGHTS = (ROLES, TEAMS, SUPERUSER, STAFF, PERMISSIONS)
 

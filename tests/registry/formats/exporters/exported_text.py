@@ -13,7 +13,6 @@ from tests.programs import find_program
 from tests.registry.formats.exporters.samples import COVER, export
 
 
-
 def list_printed_texts(record: DesignRecord) -> list[str]:
     """Return what Word and PDF are written from, without pictures and without the hash in the footer."""
     document = build_document(record, COVER)
