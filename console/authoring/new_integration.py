@@ -59,7 +59,7 @@ class NewIntegrationForm(forms.Form):
     start = _build_text_field("Kind")
     address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
-    criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
+    criticality = forms.ChoiceField(choices=CRITICALITIES, required=False, help_text="Needed before the review.")
     name = _build_text_field("Name", placeholder="Made from the two systems")
     slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
     contract = forms.RegexField(

@@ -4,7 +4,7 @@ import math
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
@@ -95,6 +95,10 @@ def draw_all(
     for before, after in pair_contracts(signed, record) if traffic.parts else ():
         if measured := traffic.list_environments(before.name, after.name):
             picture = _draw(before, after, measured, environment)
+            if picture.is_changed:
+                measured_slugs = {counted.environment for counted in measured}
+                if names := [name for slug, name in traffic.environment_names.items() if slug not in measured_slugs]:
+                    picture.remarks.append(f"Not measured: {join_words(names)}.")
             if proposes and None in (get_timeout_ms(after.policy, TOTAL), get_timeout_ms(after.policy, ATTEMPT)):
                 picture = replace(
                     picture, proposals=tuple(list_proposals(after.policy, measured, traffic.environment_names))

@@ -21,7 +21,7 @@ from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
 from registry.models import Alert, Environment, Integration, Override, Person, Release
-from registry.models.monitoring import minutes
+from registry.models.monitoring import days, minutes
 from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.live.plans.loading import load_state, make_plans
@@ -130,7 +130,8 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     for name, contract in served_contracts.items():
         if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
             breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
-    minutes_by_contract = minutes.load(integration.pk, environment.pk, after=timezone.now() - timedelta(hours=1))
+    hour_ago = timezone.now() - timedelta(hours=1)
+    minutes_by_contract = minutes.load(integration.pk, environment.pk, after=hour_ago)
     contracts = []
     for name in sorted({*breakers, *minutes_by_contract}):
         last_hour = minutes_by_contract.get(name, [])
@@ -141,9 +142,12 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
         contracts.append((name, breakers.get(name, []), sums, action_result))
     lines = board.list_instance_statuses(integration, environment, selected.release, limit=widen(MAX_INSTANCES) + 1)
+    has_signed_mode = any(line.report.instance.is_in_signed_mode for line in lines)
+    unserved = days.list_unserved_contracts(integration, environment, after=hour_ago) if has_signed_mode else set()
     return {
+        "unknown_contracts": sorted(unserved - {*served_contracts, *breakers, *minutes_by_contract}),
         "lines": shorten(lines, MAX_INSTANCES, "instances"),
-        "has_signed_mode": any(line.report.instance.is_in_signed_mode for line in lines),
+        "has_signed_mode": has_signed_mode,
         "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
         "contracts": contracts,

@@ -7,7 +7,7 @@ from datetime import UTC, date, datetime, timedelta
 from itertools import pairwise
 from typing import Any
 
-from django.db.models import F, Max, Sum, Value
+from django.db.models import Exists, F, Max, OuterRef, Sum, Value
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -16,6 +16,7 @@ from registry.telemetry.summary import Buckets
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment, System
+from ..live.instances import InstanceReport
 from .traffic import DayOfCalls, TrafficDay, UnservedDay
 
 KEPT_DAYS = 7
@@ -69,6 +70,15 @@ def list_unserved_names(system: System) -> list[Any]:
     rows = UnservedDay.objects.filter(system=system, day__gte=find_first_day(timezone.now()))
     names = rows.values("integration_name", "contract", environment_name=F("environment__name"))
     return list(names.annotate(call_count=Sum("calls"), last_at=Max("last_minute")).order_by("-call_count"))
+
+
+def list_unserved_contracts(integration: Integration, environment: Environment, *, after: datetime) -> set[str]:
+    """Return the contract names under which its reporting systems have called without settings."""
+    reports = InstanceReport.objects.filter(
+        integration=integration, environment=environment, instance__system=OuterRef("system")
+    )
+    rows = UnservedDay.objects.filter(integration_name=integration.slug, environment=environment, last_minute__gt=after)
+    return set(rows.filter(Exists(reports)).exclude(contract="").values_list("contract", flat=True))
 
 
 def prune(now: datetime) -> None:

@@ -5,6 +5,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.delivery.features import SIGNED_MODE
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.delivery.unserved_store import MAX_NAMES
 from registry.models import Integration, Person, Review, TrafficDay, TrafficMinute, TrafficTotal, UnservedDay
@@ -70,6 +71,7 @@ def test_the_first_review_has_measured_values_and_keeps_them(report, ann, cora, 
         "in Staging, 30 of 30 successful",
         "This version: 500 ms",
         "In the code: 3 s",
+        "Not measured: Local.",
     ]
     readers = {author: phrases, make_external(cora): phrases, make_external(paul): []}
     for is_approved in (False, True):
@@ -112,6 +114,20 @@ def test_an_unknown_name_starts_a_record_that_has_its_calls(report, approved, an
     design = author.post(url, fields | {"provider": "payment-service", "start": "rest"}, follow=True)
     assert Integration.objects.latest("pk").slug == "shop-to-bank"
     assert "Take 250 ms as total timeout" in text(design)
+
+
+def test_a_mistyped_name_is_pointed_out(report, approved, ann):
+    counters = build_counters({25: 3})
+    unserved = {SLUG: {"payment-api": counters}, "order-to-payments": {"": counters}}
+    report(features=f"whole-calls, {SIGNED_MODE}", unserved=unserved, integrations={SLUG: {"release": 1}})
+    assert "The design has no contract payment-api" in text(sign_in(ann).get(f"{ADDRESS}/live/"))
+    assert f"Did the service mean {SLUG}" in text(sign_in(ann).get(SYSTEM))
+
+
+def test_a_draft_with_errors_offers_to_connect_a_service(catalog, ann):
+    author = start(ann, "rest")
+    Window(author).type("overview.criticality", "")
+    assert "Connect a service" in text(author.get(f"{ADDRESS}/"))
 
 
 def test_names_are_limited_and_expire(report, ann):
