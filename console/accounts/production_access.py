@@ -60,7 +60,8 @@ def export(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002
     write = make_writer(request, format, "access to production")
     if not form.is_valid():
         return show(request)
-    return write("access-to-production", _iter_rows(past_access.load(*form.compute_period())))
+    starts_at, ends_at = form.compute_period()
+    return write("access-to-production", _iter_rows(past_access.load(starts_at, ends_at), starts_at, ends_at))
 
 
 def _read_form(request: PageRequest) -> PeriodForm:
@@ -70,7 +71,8 @@ def _read_form(request: PageRequest) -> PeriodForm:
     return PeriodForm({name: request.GET.get(name) or day for name, day in defaults.items()})
 
 
-def _iter_rows(access: past_access.PastAccess) -> Iterator[Row]:
+def _iter_rows(access: past_access.PastAccess, starts_at: datetime, ends_at: datetime) -> Iterator[Row]:
+    """The times of a right are empty where it reaches beyond the days that were asked for."""
     for holder in access.holders:
         for period in holder.periods:
             tokens = [str(token) for token in holder.tokens if past_access.is_valid_during(token, period)]
@@ -79,8 +81,9 @@ def _iter_rows(access: past_access.PastAccess) -> Iterator[Row]:
                 "name": holder.person.name,
                 "is_machine": holder.person.is_machine,
                 "is_external": period.is_external,
-                "from": period.starts_at.isoformat(timespec="seconds"),
-                "until": period.ends_at.isoformat(timespec="seconds"),
+                "days": f"{starts_at:%Y-%m-%d} to {ends_at:%Y-%m-%d}",
+                "began_at": period.starts_at.isoformat(timespec="seconds") if period.starts_at > starts_at else "",
+                "ended_at": period.ends_at.isoformat(timespec="seconds") if period.ends_at < ends_at else "",
                 "rights": ", ".join(period.rights),
                 "tokens": ", ".join(tokens),
                 "gaps_in_the_log": " ".join(access.gaps),

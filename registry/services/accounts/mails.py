@@ -7,11 +7,11 @@ from registry.services.accounts import links
 UNEXPECTED = "If you didn't expect this, tell an administrator now."
 
 
-def send_invitation(person: Person, *, by: Person) -> None:
+def send_invitation(person: Person, *, by: Person, action: str = "invites you to the integration registry") -> None:
     _send(
         person,
         "Set up your account",
-        f"{by.name} invites you to the integration registry. Your username is {person.username}.",
+        f"{by.name} {action}. Your username is {person.username}.",
         f"Set up your account within {links.INVITATION.lifetime.days} days:",
         links.INVITATION.build_url(person),
     )

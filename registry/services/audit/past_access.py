@@ -68,7 +68,8 @@ def load(starts_at: datetime, ends_at: datetime) -> PastAccess:
 
 
 def is_valid_during(token: Token, period: Period) -> bool:
-    return token.created_at < period.ends_at and token.is_valid_at(max(period.starts_at, token.created_at))
+    ends_at = min(filter(None, (period.ends_at, token.revoked_at, token.expires_at)))
+    return max(period.starts_at, token.created_at) < ends_at
 
 
 def _filter_candidates(changes: list[Event]) -> Q:

@@ -128,6 +128,11 @@ def check_waiting_work(accounts, review):
         yield "someone is told of the redrive", told.exists(), True
 
 
+def count_production_tokens(accounts):
+    operators = [account for account in accounts if account.changes_production]
+    return {account.username: list(account.tokens.values()).count(False) for account in operators} | {"ada": 1}
+
+
 def read_logged_access(account):
     access = {}
     for event in Event.objects.filter(subject=f"person/{account.username}").order_by("id"):
@@ -156,7 +161,7 @@ def test_access_follows_the_model(work, ada, empty_cache, seed, length):
         review = Review.objects.open().get()
         review_notices.send_reminder(review, review_notices.list_requested_signers(review))
         step, changed = steps.take_one()
-        operators[timezone.now()] = {account.username for account in accounts if account.changes_production} | {"ada"}
+        operators[timezone.now()] = count_production_tokens(accounts)
         tasks.recheck.run()
         results = [("all", *result) for result in check_waiting_work(accounts, Review.objects.open().get())]
         for account, first in zip(accounts, list_accounts(), strict=True):
@@ -166,6 +171,6 @@ def test_access_follows_the_model(work, ada, empty_cache, seed, length):
             if actual != expected:
                 differences.setdefault((username, check), f"{actual} after step {number}, {step} of {changed}")
     assert not differences, "\n".join(f"{who}, {check}: {cause}" for (who, check), cause in differences.items())
-    for moment, usernames in operators.items():
+    for moment, token_counts in operators.items():
         holders = past_access.load(moment, moment + timedelta(microseconds=1)).holders
-        assert {holder.person.username for holder in holders} == usernames
+        assert {holder.person.username: len(holder.tokens) for holder in holders} == token_counts

@@ -28,6 +28,7 @@ def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada, ann):
     grants.change_group("night", added=["override_settings"], removed=[])
     people.change_access(ann, Access(frozenset({"night"})), by=ada)
     during, _ = tokens.issue_personal(name="During", person=ann, by=ann)
+    tokens.revoke(during, by=ada)
     tokens.issue_personal(name="Reader", person=ann, by=ann, is_read_only=True)
     grants.change_username(ann, "baker", by=Person.objects.create_superuser("root"))
     grants.change_group("night", added=[], removed=["override_settings"], new_name="day")
@@ -38,6 +39,7 @@ def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada, ann):
         ("ada", "Give anyone a role", ""),
         ("baker", "Override settings", str(during)),
     ]
+    assert [row["username"] for row in rows if row["ended_at"]] == ["baker"]
     assert "3 accounts and 1 token could" in text(auditor.get(PAGE))
     assert "0 accounts" in text(auditor.get(PAGE, {"last_day": timezone.now().date() - timedelta(days=3)}))
 
