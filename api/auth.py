@@ -42,7 +42,7 @@ class TokenAuthentication(BaseAuthentication):
         except NotAllowed as error:
             raise AuthenticationFailed(f"{error.message} {error.fix}") from None
         if token is None:
-            raise AuthenticationFailed("This token is unknown, expired or revoked.")
+            raise AuthenticationFailed("This token is unknown, expired or revoked, or its account is deactivated.")
         origin.add_token(token.prefix)
         withholding.admit(token)
         if token.person:

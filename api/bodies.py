@@ -55,8 +55,11 @@ def parse_object(
 
 def parse_body(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY_SIZE) -> Shape:
     """Return the body as `shape`. Refuse invalid values, with an error for each field."""
-    needs_body = any(field.is_required() for field in shape.model_fields.values())
-    fields = parse_object(request, max_size=max_size) if needs_body or _has_body(request) else {}
+    required = [name for name, field in shape.model_fields.items() if field.is_required()]
+    if required and not _has_body(request) and request._request.content_type not in JSON:
+        fix = f"Send a body with {', '.join(required)}, and set the header Content-Type to application/json."
+        raise ApiError("unsupported-type", fix=fix)
+    fields = parse_object(request, max_size=max_size) if required or _has_body(request) else {}
     try:
         return null_collections.validate(shape, fields)
     except ValidationError as error:

@@ -202,7 +202,9 @@ def _check_operations(path: str, policy: Policy, operations: Any) -> Iterator[Pr
 def _check_policy_keys(policy_path: str, parts: dict[str, Any]) -> Iterator[Problem]:
     for part, values in parts.items():
         part_path = f"{policy_path}.{str(part)[:100]}"
-        if part not in FIELDS:
+        if part == "policy":
+            yield Problem(part_path, "cannot be overridden", "Leave this level out, and name its parts directly.")
+        elif part not in FIELDS:
             yield Problem(part_path, "cannot be overridden", f"Only {', '.join(LIVE_PARTS)} can.")
         elif not isinstance(values, dict) or not values:
             yield Problem(part_path, "is empty", f"Name one of {', '.join(FIELDS[part])}.")

@@ -41,3 +41,8 @@ def test_an_optional_body_can_be_left_out(approved, oncall, client_for, content_
     unread_body = {"Transfer-Encoding": "chunked"}
     assert client.generic("POST", end, CONTENT_TYPE=JSON, headers=unread_body).status_code == 400
     assert client.generic("POST", end, CONTENT_TYPE=content_type).json()["ended_by"] == oncall.username
+
+
+def test_a_missing_body_names_its_required_fields(approved, oncall, client_for):
+    response = client_for(oncall).generic("POST", OVERRIDES)
+    assert (response.status_code, "environment, patch, reason" in response.json()["fix"]) == (415, True)

@@ -332,7 +332,7 @@ def require_open(integration: Integration, revision: Revision) -> None:
     if revision.state == Revision.State.IN_REVIEW:
         raise Conflict(
             f"Version {revision.version} is in review and can't be edited.",
-            "Withdraw the review to edit it. Signatures given so far become void.",
+            "Withdraw the review on its page in the console, to edit it. Signatures given so far become void.",
         )
     if revision.state != Revision.State.DRAFT:
         state = "approved" if revision.approved_at else "discarded"

@@ -112,6 +112,7 @@ def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> 
             {"forced": "ajar"},
             ("contracts[payments-api].policy.circuit_breaker.forced", "is not a state"),
         ),
+        ("policy", {"retry": {}}, ("contracts[payments-api].policy.policy", "cannot be overridden")),
         ("errors", {"x": 1}, ("contracts[payments-api].policy.errors", "cannot be overridden")),
     ],
 )
