@@ -6,7 +6,7 @@ from typing import Any
 from django import forms
 from django.contrib import messages
 from django.db import transaction
-from django.http import HttpResponse
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
@@ -34,10 +34,10 @@ class GrantsForm(forms.Form):
     is_superuser = forms.BooleanField(label="Superuser", required=False, help_text="Can take over any account.")
     is_staff = forms.BooleanField(label="Staff", required=False, help_text="Can open /admin/.")
 
-    def __init__(self, *args: Any, person: Person) -> None:
+    def __init__(self, sent: QueryDict | None, *, person: Person) -> None:
         granted = list(person.user_permissions.all())
         flags = {"is_superuser": person.is_superuser, "is_staff": person.is_staff}
-        super().__init__(*args, initial={**flags, "codenames": [permission.codename for permission in granted]})
+        super().__init__(sent, initial={**flags, "codenames": [permission.codename for permission in granted]})
         offered = (*grants.select_useful_permissions(), *granted)
         choices = {permission.codename: grants.describe_permission(permission) for permission in offered}
         self.fields["codenames"] = forms.MultipleChoiceField(

@@ -1,6 +1,6 @@
 """Creates topics."""
 
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
 
 def create_topics(server: str, *names: str, partitions: int = 1, max_bytes: int = 12_000_000) -> None:
