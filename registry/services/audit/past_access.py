@@ -18,6 +18,7 @@ RIGHTS = {
     "override_settings": "Override settings",
     "approve_revision": "Approve and release",
     "redrive_letters": "Redrive dead letters",
+    "write_record": "Retire integrations that aren't critical",
     "manage_catalog": "Give anyone a role",
 }
 SUPERUSER = "Take over any account"

@@ -39,7 +39,7 @@ class Account:
 
     @property
     def changes_production(self):
-        return self.administers or (self.acts and bool(self.roles & {"approvers", "on-call"}))
+        return self.administers or (self.acts and bool(self.roles & {"approvers", "lead-architects", "on-call"}))
 
     def acts_as(self, role):
         return self.acts and self.sees_integration and role in self.roles

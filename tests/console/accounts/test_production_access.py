@@ -23,7 +23,8 @@ def auditor(ada):
     return sign_in(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
 
 
-def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada, ann):
+def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada):
+    ann = landscape.create_person("ann", "Ann Archer")
     tokens.revoke(tokens.issue_personal(name="Before", person=ann, by=ann)[0], by=ann)
     grants.change_group("night", added=["override_settings"], removed=[])
     people.change_access(ann, Access(frozenset({"night"})), by=ada)
