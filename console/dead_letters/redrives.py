@@ -82,7 +82,8 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     """List the redrives that wait for this user first, then the active ones, then the finished ones."""
     by = get_user(request)
     all_jobs = RedriveJob.objects.listing().with_failure_counts()
-    waiting_for_me = shorten(all_jobs.waiting_for(by).order_by("requested_at", "pk"), MAX_ACTIVE, "unfinished redrives")
+    to_approve = all_jobs.awaiting_approval_by(by)
+    waiting_for_me = shorten(to_approve.order_by("requested_at", "pk"), MAX_ACTIVE, "unfinished redrives")
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
     context = {
         "may_read": permissions.may_redrive(by),

@@ -46,7 +46,7 @@ def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
     """Return the redrives that this user may approve, their own that ask something, and unattended ones."""
     if not granted & {"redrive_letters", "approve_revision"}:
         return []
-    jobs = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
+    jobs = RedriveJob.objects.awaiting_approval_by(by)
     if "redrive_letters" in granted:
         asks_user = Q(requested_by=by) & ~Q(question="")
         jobs |= RedriveJob.objects.awaiting_decision().filter(asks_user | Q(is_unattended=True))

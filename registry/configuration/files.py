@@ -27,7 +27,7 @@ class FileProblem:
 
 
 @dataclass(frozen=True, slots=True)
-class FileEntry:
+class EntryLocation:
     """A list or an entry in a file."""
 
     file: str
@@ -50,7 +50,7 @@ class FileEntry:
 class FileEntry:
     """An entry as it is written. One that is to be deleted only needs its key."""
 
-    place: FileEntry
+    place: EntryLocation
     raw_fields: Fields
     key: tuple[str, ...]
     deletes: bool
@@ -61,7 +61,7 @@ class Contents:
     """The entries of all files by the name of their list, and where each list first appears."""
 
     entries: dict[str, list[FileEntry]] = field(default_factory=dict)
-    lists: dict[str, FileEntry] = field(default_factory=dict)
+    lists: dict[str, EntryLocation] = field(default_factory=dict)
     problems: list[FileProblem] = field(default_factory=list)
     count: int = 0
 
@@ -75,11 +75,11 @@ def read_files(texts: Mapping[str, str]) -> Contents:
             problem = error.problems[0]
             contents.problems.append(FileProblem(file, problem.line or 1, "", f"{problem.message}.", problem.fix))
         else:
-            contents.problems.extend(_read_lists(FileEntry(file, source, ()), contents))
+            contents.problems.extend(_read_lists(EntryLocation(file, source, ()), contents))
     return contents
 
 
-def _read_lists(root: FileEntry, contents: Contents) -> Iterator[FileProblem]:
+def _read_lists(root: EntryLocation, contents: Contents) -> Iterator[FileProblem]:
     if not isinstance(root.source.value, dict):
         yield root.locate(Problem("", "is not a configuration", "Write lists such as teams and systems."))
         return
@@ -96,23 +96,25 @@ def _read_lists(root: FileEntry, contents: Contents) -> Iterator[FileProblem]:
             )
         else:
             contents.count += len(raw_entries)
-            yield from _read_entries(RESOURCES[name], FileEntry(root.file, root.source, (name,)), raw_entries, contents)
+            yield from _read_entries(
+                RESOURCES[name], EntryLocation(root.file, root.source, (name,)), raw_entries, contents
+            )
 
 
 def _read_entries(
-    resource: Resource[Any], list_place: FileEntry, raw_entries: list[Any], contents: Contents
+    resource: Resource[Any], list_place: EntryLocation, raw_entries: list[Any], contents: Contents
 ) -> Iterator[FileProblem]:
     contents.lists.setdefault(resource.name, list_place)
     entries = contents.entries.setdefault(resource.name, [])
     for index, raw_fields in enumerate(raw_entries):
-        place = FileEntry(list_place.file, list_place.source, (resource.name, index))
+        place = EntryLocation(list_place.file, list_place.source, (resource.name, index))
         try:
             entries.append(_read_entry(resource, place, raw_fields))
         except Invalid as error:
             yield from (place.locate(problem, resource.name) for problem in error.problems)
 
 
-def _read_entry(resource: Resource[Any], place: FileEntry, raw_entry: Any) -> FileEntry:
+def _read_entry(resource: Resource[Any], place: EntryLocation, raw_entry: Any) -> FileEntry:
     if not isinstance(raw_entry, dict):
         fix = f"Write its fields, as in `- {resource.key[0]}: …`."
         raise Invalid([Problem("", "has an entry without fields", fix)])

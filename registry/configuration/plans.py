@@ -14,7 +14,7 @@ from django.db import transaction
 
 from registry.configuration import files
 from registry.configuration.base import Fields, FindDraft, Resource, lock_configuration
-from registry.configuration.files import FileEntry, FileProblem
+from registry.configuration.files import EntryLocation, FileEntry, FileProblem
 from registry.configuration.resources import RESOURCES
 from registry.configuration.validation import parse_entry
 from registry.design.record.findings import Problem
@@ -31,7 +31,7 @@ class Change:
 
     resource: Resource[Any]
     key: tuple[str, ...]
-    place: FileEntry
+    place: EntryLocation
     row: Any
     fields: Fields | None = field(repr=False)
     before: Fields = field(default_factory=dict)
@@ -93,7 +93,7 @@ def carry_out(texts: Mapping[str, str], *, prune: bool, find_draft: FindDraft, b
 
 
 def _compare_list(
-    plan: Plan, resource: Resource[Any], list_place: FileEntry, entries: list[FileEntry], *, prune: bool, by: Person
+    plan: Plan, resource: Resource[Any], list_place: EntryLocation, entries: list[FileEntry], *, prune: bool, by: Person
 ) -> None:
     try:
         resource.require_reader(by)
@@ -105,7 +105,7 @@ def _compare_list(
         # A deactivated person keeps their name, but a rotated token gives it to the new one.
         if resource.is_key_unique or not resource.is_deleted(row):
             unmatched_rows[resource.get_key(resource.read(row))].append(row)
-    first_places: dict[tuple[str, ...], FileEntry] = {}
+    first_places: dict[tuple[str, ...], EntryLocation] = {}
     for entry in entries:
         masked_key = resource.get_key(resource.mask(dict(zip(resource.key, entry.key, strict=True))))
         rows = unmatched_rows[entry.key] or unmatched_rows[masked_key]
@@ -174,7 +174,7 @@ def _make_change(change: Change, find_draft: FindDraft, *, by: Person) -> None:
     change.secret = saved.secret
 
 
-def _locate(error: DomainError, place: FileEntry, subject: str) -> Iterator[FileProblem]:
+def _locate(error: DomainError, place: EntryLocation, subject: str) -> Iterator[FileProblem]:
     for problem in error.problems if isinstance(error, Invalid) else [Problem("", error.message, error.fix)]:
         yield place.locate(problem, subject)
 

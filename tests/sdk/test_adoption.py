@@ -48,18 +48,22 @@ TYPED_MS = 2_000
 class Service:
     harness: Harness
     provider: Provider
-    options: dict
+    options: dict[str, object]
     folder: Path
 
     def count_failures(self, environment, *, is_signed):
         """Run one instance, which sends its last report when it stops."""
-        place = {"system": System.objects.get(slug="order-service"), "by": Person.objects.get(username="ada")}
-        _, token = tokens.issue_service(name="shop", environment=Environment.objects.get(slug=environment), **place)
+        system, ada = System.objects.get(slug="order-service"), Person.objects.get(username="ada")
+        _, token = tokens.issue_service(
+            name="shop", environment=Environment.objects.get(slug=environment), system=system, by=ada
+        )
         name = secrets.token_hex(4)
         self.harness.query("start", token=token, instance=name, cache_dir=str(self.folder / name), **self.options)
         wait_until(lambda: bool(self.harness.query("state")["release"]) == is_signed, 20)
         call = {"contract": "payments-api", "method": "GET", "path": f"{self.provider.url}/payments"}
-        replies = random.Random(self.options["integration"]).sample(REPLIES[environment], len(REPLIES[environment]))
+        replies = random.Random(str(self.options["integration"])).sample(
+            REPLIES[environment], len(REPLIES[environment])
+        )
         self.provider.forget()
         answers = [self.harness.query("call", **call) for _ in range(FAST_CALLS[environment])]
         self.provider.will(*replies)

@@ -51,6 +51,11 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
         """Select redrives that haven't ended, including drafts."""
         return self.exclude(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
 
+    def awaiting_approval_by(self, person: Person) -> Self:
+        """Select redrives that the user may approve as second user; see `permissions.may_approve_redrive`."""
+        may_approve = person.has_any("redrive_letters", "approve_revision")
+        return self.filter(may_approve, state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=person)
+
     def awaiting_decision(self) -> Self:
         """Select started redrives that only continue if a person acts."""
         return self.under_way().filter(Q(state=RedriveJob.State.PAUSED) | ~Q(question=""), is_report_due=True)

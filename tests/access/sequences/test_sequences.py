@@ -3,6 +3,7 @@
 from contextlib import contextmanager
 from datetime import timedelta
 from random import Random
+from typing import Any
 
 import pytest
 from django.db import transaction
@@ -26,7 +27,11 @@ from tests.console.browsing import sign_in, text
 pytestmark = pytest.mark.slow
 
 PAGE = "/integrations/orders-to-payments"
-OVERRIDE = {"patch": {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}, "reason": "Outage", "minutes": 5}
+OVERRIDE: dict[str, Any] = {
+    "patch": {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}},
+    "reason": "Outage",
+    "minutes": 5,
+}
 FORMS = {
     "Decide": {"act": "cancel", "note": "Not needed"},
     "Review": {"note": "As it should be"},
@@ -134,7 +139,7 @@ def count_production_tokens(accounts):
 
 
 def read_logged_access(account):
-    access = {}
+    access: dict[str, Any] = {}
     for event in Event.objects.filter(subject=f"person/{account.username}").order_by("id"):
         access |= event.details.get("after", {})
     return access
@@ -156,7 +161,8 @@ def test_access_follows_the_model(work, ada, empty_cache, seed, length):
     steps = Steps(accounts, sign_in(ada), api, Random(seed))
     for account in accounts:
         steps.issue_token(account)
-    differences, operators = {}, {}
+    differences: dict[tuple[str, str], str] = {}
+    operators = {}
     for number in range(length):
         review = Review.objects.open().get()
         review_notices.send_reminder(review, review_notices.list_requested_signers(review))

@@ -79,7 +79,7 @@ class Queue:
             sending.advance(job.pk, seconds=1)
         entries = self.redis.xrange(self.topic)
         self.redis.xtrim(self.topic, maxlen=0, approximate=False)
-        return [fields for _, fields in entries]
+        return [fields for _, fields in entries or ()]
 
     def discard(self, **query):
         page = self.browser.get(reverse("letters-all", args=[self.key], query=query | {"act": "discard"}))

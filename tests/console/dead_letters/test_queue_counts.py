@@ -113,7 +113,10 @@ def test_an_empty_answer_says_how_the_search_was_read(queue):
 
 def test_fields_of_the_same_name_are_told_apart_and_combine(queue):
     queue.fail(
-        *({"body": json.dumps({"type": outer, "data": {"type": inner}})} for outer, inner in ["ab", "ab", "aa", "ba"])
+        *(
+            {"body": json.dumps({"type": outer, "data": {"type": inner}})}
+            for outer, inner in zip("aaab", "bbaa", strict=True)
+        )
     )
     assert read_count(queue.open(select(queue.open(), ".shared-without")[0]["href"])) == 1
     count, link = read_cards(queue.open())["$.type", "a"]

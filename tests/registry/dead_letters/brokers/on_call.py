@@ -52,7 +52,7 @@ def retry(browser):
 
 def read_preview(dialog):
     """Return the body that the dialog shows."""
-    body = BeautifulSoup(dialog.content, "lxml").find(attrs={"aria-label": "The body that is sent"})
+    body = BeautifulSoup(dialog.content, "lxml").select_one("[aria-label='The body that is sent']")
     return body.get_text().encode() if body else b""
 
 
