@@ -74,6 +74,7 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     context |= {
         "may_read": may_read,
         "may_keep": may_keep,
+        "lacks_destination": may_keep and source.integration_id is None and not source.destinations.exists(),
         "may_redrive": permissions.may_redrive(by),
         "refused": list_problems(refusal) if refusal else [],
         "marked": typed["letter"],

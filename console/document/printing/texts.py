@@ -9,6 +9,8 @@ from console.document.reading.tables import MAX_COLUMNS
 from registry.formats.exporters.printing.blocks import PAIR_WIDTHS, Block, Cell, Run, build_table, trim_runs
 
 PLAIN = Run("")
+SCREEN_CLASSES = ("no-print", "visually-hidden", "fallbacks", "policy-picture")
+"""The last two are calculated. On paper, they would read like something that people have signed."""
 _SPACES = re.compile(r"[ \t\r\n]+")
 
 
@@ -17,7 +19,7 @@ def has_class(element: PageElement, *names: str) -> bool:
 
 
 def is_for_screen(element: Tag) -> bool:
-    return element.name == "svg" or element.has_attr("hidden") or has_class(element, "no-print", "visually-hidden")
+    return element.name == "svg" or element.has_attr("hidden") or has_class(element, *SCREEN_CLASSES)
 
 
 def read_runs(elements: Iterable[PageElement], *, stresses_values: bool = False) -> Cell:
