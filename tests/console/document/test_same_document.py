@@ -100,7 +100,7 @@ def test_each_value_and_paragraph_is_printed_under_its_heading(name, page, cora)
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_each_signed_sentence_is_printed_and_no_other_word(name, approved, cora):
     page = read_page(cora)
-    assert list_misplaced(page, read_chapters(name, cora), ".block-body p, .block-body dt") == []
+    assert list_misplaced(page, read_chapters(name, cora), ".block-body p:not(.policy-picture p), .block-body dt") == []
     paragraphs = docx.Document(io.BytesIO(download("docx", cora))).paragraphs
     chapters = "\n".join(paragraph.text for paragraph in paragraphs).split("History and approval")[1]
     assert {word for word in chapters.split() if word not in page.get_text()} <= {"Parties", "Example"}
@@ -146,3 +146,12 @@ def test_a_paragraph_on_an_empty_block_has_that_blocks_heading(draft, ann):
     note = {"about": "contracts[a].policy.circuit_breaker", "text": "Later."}
     store({"contracts": [{"name": "a", "protocol": "rest"}], "notes": [note]}, ann)
     assert squeeze("Circuit breaker Later.") in read_chapters("docx", ann)
+
+
+def test_what_is_only_calculated_stays_on_the_page(draft, ann):
+    policy = {"retry": {"max_retries": 2, "attempt_timeout_ms": 1_000}}
+    note = {"about": "contracts[a].policy.retry", "text": "Only at night."}
+    store({"contracts": [{"name": "a", "protocol": "rest", "policy": policy}], "notes": [note]}, ann)
+    shown, printed = sign_in(ann).get(DESIGN).text, read_chapters("docx", ann)
+    for words in ("Worst case", "the SDKs use their own", "Services obey only the values"):
+        assert (words in shown, squeeze(words) in printed) == (True, False), words
