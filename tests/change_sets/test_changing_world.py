@@ -5,7 +5,8 @@ import time
 import pytest
 from django.utils import timezone
 
-from registry.models import ChangeSetStep, Environment, Person, Release, Review, SignOff
+from registry.models import ChangeSetRun, ChangeSetStep, Environment, Person, Release, Review, SignOff
+from registry.services.accounts import tokens
 from registry.services.change_sets import runs
 from registry.services.live import instances, rollouts
 from registry.services.live.plans.state import RolloutOptions
@@ -35,6 +36,14 @@ def test_a_leavers_steps_do_not_run(waiting_signatures, zoe):
     Person.objects.filter(pk=zoe.pk).update(is_active=False)
     steps.work()
     assert (list_refusals(), waiting_signatures.count()) == ({f"The account of {zoe.name} is deactivated."}, 0)
+
+
+def test_the_steps_of_a_revoked_token_do_not_run(waiting_signatures, zoe):
+    token, _ = tokens.issue_personal(name="Laptop", person=zoe, by=zoe)
+    ChangeSetRun.objects.filter(by=zoe).update(token_prefix=token.prefix)
+    tokens.revoke(token, by=zoe)
+    steps.work()
+    assert (list_refusals(), waiting_signatures.count()) == ({"The token of this request was revoked."}, 0)
 
 
 def test_a_waiting_signature_expires(waiting_signatures, monkeypatch):

@@ -10,7 +10,7 @@ import pytest
 
 from tests.sdk.released.checkouts import COMMITS, TODAY
 
-NEW_OPTIONAL_ARGUMENTS = {"Integration.report": "caller_timeouts: bool =, "}
+NEW_OPTIONAL_ARGUMENTS = {"Integration.report": r"caller_timeouts: bool =, |whole_calls: bool \| None =, "}
 
 
 def list_public_members(sdk):
@@ -48,7 +48,7 @@ def reveal_types(sdk, members, folder):
 
 
 def drop_new_arguments(types):
-    return {member: text.replace(NEW_OPTIONAL_ARGUMENTS.get(member, ""), "") for member, text in types.items()}
+    return {member: re.sub(NEW_OPTIONAL_ARGUMENTS.get(member, ""), "", text) for member, text in types.items()}
 
 
 @pytest.mark.parametrize("release", COMMITS)
