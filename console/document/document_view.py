@@ -89,6 +89,8 @@ class DocumentView:
         for answer in end_answers(self.record).answers:
             node = self.root.find_nearest(answer.about or "")
             has_blank = node.is_value or (node.is_block and not node.block.prompt)
+            # The editor shows an empty table of steps, where a reader sees the answer.
+            has_blank = has_blank or (node.pattern == "saga.steps" and not self.is_editable)
             if node.answer is not answer or not answer.text or not has_blank:
                 return True
         return False
