@@ -31,8 +31,9 @@ pytestmark = pytest.mark.long("sdks")
 CLIENTS = {
     "python": ("sync", "async"),
     "node": ("fetch", "node-fetch", "undici"),
-    "java": ("sync", "async", "spring", "interceptor", "filter"),
+    "java": ("sync", "async"),
 }
+"""With Spring, the harness reads no body, and cancels instead of timing out. test_java_whole_calls.py has Spring."""
 SLOW_BODY, SLOW_HEADERS, OUTAGE = Reply(body=b"1234", drip_s=0.7), Reply(after_s=2.8), Reply(503)
 REPLIES = {
     "production": [*[OUTAGE] * 10, *[SLOW_BODY] * 3, SLOW_HEADERS, Reply(after_s=1.1)],
