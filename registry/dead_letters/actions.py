@@ -11,6 +11,7 @@ from registry.access import permissions
 from registry.dead_letters import ledger, lineages, second_person
 from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives import results
+from registry.dead_letters.subjects import format_subject
 from registry.design.attached_files import compute_digest
 from registry.models import (
     DeadLetter,
@@ -274,8 +275,3 @@ def _record_event(kind: str, source: DeadLetterSource, keys: list[int], *, by: P
         **extra_data,
     }
     events.record(kind, by=by, integration=source.integration, subject=format_subject(source), data=data)
-
-
-def format_subject(source: DeadLetterSource) -> str:
-    """Return the subject of audit events about this source."""
-    return f"{source.owner_subject}/{source.broker.environment.slug}/source/{source.pk}"

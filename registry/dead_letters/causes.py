@@ -11,7 +11,7 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters.actions import format_subject
+from registry.dead_letters.subjects import format_subject
 from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
 from registry.models.dead_letters.sources import READINGS_KEPT_DAYS

@@ -12,6 +12,7 @@ from registry.dead_letters import actions
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person
 from registry.services.audit import events
 from registry.support import streaming
@@ -40,7 +41,7 @@ def export(
         "letters": list(logged_letters.values_list("pk", flat=True)[: actions.MAX_LOGGED_LETTERS]),
         "masked": source.masked,
     }
-    subject = actions.format_subject(source)
+    subject = format_subject(source)
     events.record("letter.exported", by=by, integration=source.integration, subject=subject, data=event_data)
     return _add_contents(source, streaming.iterate(logged_letters.values(*columns)))
 

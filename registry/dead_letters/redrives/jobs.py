@@ -11,11 +11,12 @@ from django.db.models.functions import Coalesce, NullIf
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, destinations, ledger
+from registry.dead_letters import destinations, ledger
 from registry.dead_letters.redrives import results, stored_selectors, targets
 from registry.dead_letters.redrives.plan import Plan, make_plans
 from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
+from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.services import locks
@@ -358,7 +359,7 @@ def halt_all(reason: str, *, by: Person | None) -> int:
 def record_event(kind: str, job: RedriveJob, *, by: Person | None, **more: Any) -> None:
     """Log an event about a redrive."""
     source = job.source
-    subject = f"{actions.format_subject(source)}/redrive/{job.pk}"
+    subject = f"{format_subject(source)}/redrive/{job.pk}"
     data = {"redrive": job.pk, "source": source.place, "topic": job.topic, **more}
     data |= {"further_topics": list(job.further_destinations)} if job.further_destinations else {}
     events.record(kind, by=by, integration=source.integration, subject=subject, data=data)
