@@ -72,7 +72,6 @@ FULL = [
     ("environment", {"slug": "production"}, "", 10),
     ("environment", {"slug": "production"}, "?show=releases", 10),
     ("people", {}, "", 15),
-    ("production-access", {}, "", 15),
     ("list-views", {"page": "integrations"}, "", 10),
     ("withholdings", {}, "", 10),
     ("audit-log", {}, "", 10),

@@ -221,7 +221,7 @@ def test_message_is_taken_although_newer_ones_always_wait(shop):
     def is_taken():
         shop.channel.basic_publish(shop.name, shop.name, "live")
         shop.channel.basic_ack(next(deliveries)[0].delivery_tag)
-        return "1 of 1 taken" in text(on_call.open_retry(shop.browser))
+        return "1 of 1 delivered, watching" in text(on_call.open_retry(shop.browser))
 
     on_call.work_until(is_taken)
 

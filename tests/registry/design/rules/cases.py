@@ -1343,7 +1343,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "event-name-form",
                 "events[payment captured].name",
                 "payment captured is not of the form entity.action.",
-                "Write it like order.PLACED.",
+                "Write it like order.placed.",
             )
         ],
     ),

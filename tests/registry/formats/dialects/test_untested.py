@@ -157,5 +157,5 @@ def test_the_manual_and_the_dialects_say_which_files_are_untested() -> None:
     tested = {dialect.name for dialect in DIALECTS if dialect.is_tested}
     assert tested == {*CALLERS, "smallrye", "grpc-service-config"}
     page = (PROJECT / "docs/reference/configuration-formats.md").read_text()
-    [line] = [line for line in page.splitlines() if line.startswith("**Untested:**")]
-    assert set(re.findall("`(.+?)`", line)) == {dialect.name for dialect in DIALECTS} - tested
+    sentence = page.partition("**Untested:**")[2].partition(".")[0]
+    assert set(re.findall("`(.+?)`", sentence)) == {dialect.name for dialect in DIALECTS} - tested
