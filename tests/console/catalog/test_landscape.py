@@ -122,7 +122,7 @@ def test_oversized_map_is_grouped_by_team(
 ) -> None:
     monkeypatch.setattr(maps, "MAX_DRAWN_LINKS", 1)
     page = by_ann.get(PAGE)
-    assert "Checkout Order Service Payments Payment Service" in text(page)
+    assert re.search("Payments 1 team depends[^P]*Payment Service Checkout Order Service", text(page))
     assert list_places(page) == []
     assert "Checkout Payments 1 use" in text(page)
 

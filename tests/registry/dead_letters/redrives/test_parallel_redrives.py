@@ -37,11 +37,11 @@ def test_unexpected_error_in_a_redrive_blocks_no_other(
     assert stream.read_ids() == [letter.wire_id]
     broken.refresh_from_db()
     assert (broken.state, broken.setbacks, broken.lease_until) == ("selecting", 1, None)
-    assert broken.trouble == "AttributeError while sending. See the worker's log."
+    assert broken.trouble == "ValueError while sending. See the worker's log."
     assert broken.next_send_at
     assert broken.next_send_at > timezone.now()
     [log_line] = [record.getMessage() for record in caplog.records]
-    assert log_line.startswith(f"AttributeError in redrive {broken.pk}, at ")
+    assert log_line.startswith(f"ValueError in redrive {broken.pk}, at ")
     assert "secret" not in caplog.text
 
 
