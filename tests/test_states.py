@@ -16,10 +16,11 @@ pytestmark = pytest.mark.slow
 
 ALWAYS_NEW = re.compile(
     r"""(?<="people":)\[[\d,]+\]|(?<="team_id":)\d+"""
+    r"""|(?<='notices': )\[[\d, ]+\]"""
     r"""|md5\$\w+\$\w+|[0-9a-f]{40,}|[A-Za-z0-9+/]{80,}={0,2}"""
     r"""|\d{4}-\d\d-\d\d[ T][\d:.]+(\+00(:00)?|Z)?"""
 )
-"""IDs of users, hashes, times, signatures and salts, which always differ."""
+"""IDs of users and notices, hashes, times, signatures and salts, which always differ."""
 
 
 def dump_tables() -> dict[str, list[str]]:

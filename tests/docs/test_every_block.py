@@ -7,7 +7,7 @@ from tests.docs import checked_blocks, command_checks
 from tests.docs.blocks import BLOCKS, find_block, split_commands
 
 TESTED_ELSEWHERE = {
-    "tests/api/live/test_xds.py": [find_block("services/envoy.md")],
+    "tests/api/live/envoy.py": [find_block("services/envoy.md")],
     "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
     "tests/registry/formats/exporters/test_pact.py": [find_block("services/test.md", "Verifier")],
     "tests/sdk/test_installing.py": [block for block in BLOCKS if block.page == "services/install.md"],

@@ -34,7 +34,7 @@ def approve_in_staging(approved, ann, sign, catalog):
 )
 def test_each_side_says_whether_it_works(approved, ann, failed, provider, consumer):
     browser = sign_in(ann)
-    assert "Payment Service Not measured No SDK or telemetry" in text(browser.get(SYSTEM))
+    assert text(browser.get(SYSTEM)).count("Not measured") == 1
     report_minutes((200, failed, "closed"))
     assert f"Payment Service {provider} Used" in text(browser.get(SYSTEM))
     assert f"Order Service {consumer} Depends on" in text(browser.get("/systems/order-service/"))

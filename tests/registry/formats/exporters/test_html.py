@@ -13,7 +13,7 @@ from tests.strategies import records
 
 COVER = Cover("Orders </style><script>", "1.0", "2026-01-02", "Ann", "Approved")
 TAGS = (
-    "html head meta title style body main nav h1 h2 h3 h4 p br strong ul ol li a div pre code "
+    "html head meta title style body main nav h1 h2 h3 h4 h5 p br strong ul ol li a div pre code "
     "table thead tbody tr th td svg desc g rect path line polygon text"
 )
 
