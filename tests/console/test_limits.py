@@ -19,6 +19,9 @@ from tests.source_modules import iter_modules
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The others limit a text, or the suggestions of a field that takes any name."""
 EXCEPTIONS = {
+    "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
+    "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",
+    "console/dead_letters/sources.py MAX_PATHS": "examples of a full path",
     "console/document/editing/clipboard.py MAX_ROWS_BEFORE_HEADER": "where a header is looked for",
     "console/inbox/inbox.py MAX_RECENT": "it only promises recent approvals",
     "console/inbox/inbox.py MAX_NOTICES": "the news always end with a link to all",

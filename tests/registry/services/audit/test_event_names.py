@@ -24,7 +24,6 @@ SUFFIXES = {"com", "json", "jsonl", "py", "yaml"}
 DYNAMIC_KINDS = {
     "entries.py": {f"{noun}.{verb}" for noun in ("team", "system", "environment") for verb in ("added", "changed")},
     "removal.py": {f"{noun}.deleted" for noun in ("team", "system", "environment")},
-    "admin.py": {f"{noun}.{verb}" for noun in ("person", "group") for verb in ("added", "changed")},
 }
 """Modules that build the kind of an event at run time, and the possible results."""
 EARLIER_KINDS = {"revision.defaults_kept"}

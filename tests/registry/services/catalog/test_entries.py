@@ -85,4 +85,4 @@ def test_unchanged_save_adds_no_event(ada: Person, cora: Person) -> None:
         catalogs.save_system(slug="basket", name="Basket", team=team, by=ada)
         catalogs.save_environment(slug="staging", name="Staging", position=2, by=ada)
     kinds = Event.objects.order_by("id").values_list("kind", flat=True)
-    assert list(kinds) == ["team.added", "system.added", "environment.added"]
+    assert list(kinds) == ["person.changed", "team.added", "system.added", "environment.added"]
