@@ -17,7 +17,14 @@ SERVICES = [
     *(path for folder in DEAD_LETTER_FOLDERS for path in (DEAD_LETTERS / folder).glob("*.py")),
 ]
 PLACES = [*SERVICES, HOME / "admin.py", HOME / "models" / "audit.py"]
-WITHOUT_EVENTS = {"event_names.py", "announcements.py", "notices.py", "mail_batches.py", "proposing.py"}
+WITHOUT_EVENTS = {
+    "event_names.py",
+    "announcements.py",
+    "notices.py",
+    "mail_batches.py",
+    "proposing.py",
+    "recipients.py",
+}
 """Modules that only refer to the events of others, or that name kinds of notices or fields."""
 SUFFIXES = {"com", "json", "jsonl", "py", "yaml"}
 """The endings of host and file names, which look like kinds of events."""
