@@ -42,7 +42,7 @@ class ComparedNode(DocumentNode):
         return self.parent._renames if self.parent else trace_renames(self.earlier, self.stored)
 
     @property
-    def _renamed(self) -> Any:
+    def _renamed_value(self) -> Any:
         """What it would be if nothing but names had changed."""
         address = self.earlier_address
         return addresses.get(self._renames.renamed, address) if address else self.earlier
@@ -59,7 +59,7 @@ class ComparedNode(DocumentNode):
     def followed_address(self) -> str | None:
         """If the value has only followed a rename, the earlier address of that name."""
         cause = self._renames.causes.get(self.earlier_address or "")
-        return cause if cause and self.stored == self._renamed else None
+        return cause if cause and self.stored == self._renamed_value else None
 
     def find_subject(self, pointer: str) -> Node | None:
         return super().find_subject(pointer) or self.root._earlier_tree.find(pointer)
@@ -85,7 +85,9 @@ class ComparedNode(DocumentNode):
     def _build_rows(self) -> list[Self]:
         spec = get_item_spec(self.spec)
         is_same = self.earlier == self.stored
-        origins = {index: index for index in range(len(self.stored))} if is_same else match(self._renamed, self.stored)
+        origins = (
+            {index: index for index in range(len(self.stored))} if is_same else match(self._renamed_value, self.stored)
+        )
         moved_indexes = set() if is_same else find_moved(origins)
         identities = self.identities.get(self.id, len(self.stored))
         rows: list[Self] = []

@@ -60,10 +60,10 @@ def remove_items(record: DesignRecord, pointers: Collection[str]) -> DesignRecor
     remaining, identities = record, {}
     # Inner lists come first, while the positions around them still hold.
     for items in sorted({row.parent for row in rows if row.parent}, key=lambda items: -len(items.numbers)):
-        kept = [row for row in items if row not in rows]
-        parts = tuple(addresses.get(remaining, row.address) for row in kept)
+        remaining_rows = [row for row in items if row not in rows]
+        parts = tuple(addresses.get(remaining, row.address) for row in remaining_rows)
         remaining = addresses.replace(remaining, items.address, parts)
-        identities[items.id] = [row.identity for row in kept]
+        identities[items.id] = [row.identity for row in remaining_rows]
     if not identities:
         return record
     return follow_places(Draft(record, Identities()), Draft(remaining, Identities().replace(identities))).record
