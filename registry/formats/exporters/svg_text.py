@@ -1,6 +1,8 @@
 """Writes SVG. The width of text is estimated without a font, which is sufficient to lay out diagrams on the server."""
 
 import functools
+import html
+import re
 from dataclasses import dataclass
 from xml.sax.saxutils import escape
 
@@ -50,6 +52,12 @@ class Text:
         weight = ' font-weight="600"' if self.bold else ""
         place = f'{format_attributes(x=x, y=y)} text-anchor="{anchor}" font-size="{format_coord(self.size)}"'
         return f'<text class="{self.css}" {place}{weight}>{title}{escape_xml(label)}</text>'
+
+
+def list_truncated_labels(svg: str) -> list[str]:
+    """Return the full text of each line that `Text.render_at` has cut off, once."""
+    tooltips = re.findall("<text [^>]*><title>([^<]*)", svg)
+    return list(dict.fromkeys(map(html.unescape, tooltips)))
 
 
 def escape_xml(text: str) -> str:

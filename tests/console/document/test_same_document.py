@@ -155,3 +155,12 @@ def test_what_is_only_calculated_stays_on_the_page(draft, ann):
     shown, printed = sign_in(ann).get(DESIGN).text, read_chapters("docx", ann)
     for words in ("Worst case", "the SDKs use their own", "Services obey only the values"):
         assert (words in shown, squeeze(words) in printed) == (True, False), words
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_a_label_that_is_cut_off_stands_in_full_below_its_diagram(name, draft, ann):
+    gateway = "The gateway of Sales & Returns in the second data centre"
+    store(load_revision().document | {"topology": {"gateway": gateway}}, ann)
+    legend = read_chapters(name, ann).partition(squeeze("Shortened above:"))[2].partition(squeeze("Components"))[0]
+    assert squeeze(gateway) in legend

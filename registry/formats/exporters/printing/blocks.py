@@ -36,6 +36,8 @@ class Block:
     """SVG, PNG or JPEG."""
     size: tuple[float, float] = (0, 0)
     """The width and height of a picture in millimetres."""
+    legend: str = ""
+    """The small text below a picture."""
     is_landscape: bool = False
     keeps_with_next: bool = False
     """Whether it stays on the page of the block that follows it."""

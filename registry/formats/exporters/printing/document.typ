@@ -58,6 +58,7 @@
   block(breakable: is-long, width: 100%, fill: wash, inset: 7pt, radius: 3pt, breaking(100, raw(part.text, block: true)))
 } else if part.kind == "picture" {
   picture(part)
+  if part.legend != "" { breaking(60, par(text(8.5pt, quiet, part.legend))) }
 } else if part.kind == "item" {
   set text(dir: rtl) if is-rtl(part.rows.first().first())
   let row = grid(columns: (part.level * 6mm, 1fr), align: (end, start), gutter: 2mm, part.text, runs(part.rows.first().first()))

@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import cache
 
 from PIL import Image, ImageOps
@@ -15,6 +16,7 @@ from registry.design.attached_files import DOWNLOAD, SVG, detect_media_type
 from registry.design.record.characters import reveal_hidden
 
 from ..html_page import CSS
+from ..svg_text import list_truncated_labels
 from .blocks import Block, build_code, build_paragraph
 from .typesetting import TypesettingError, compile_source
 
@@ -65,9 +67,13 @@ def build_picture(content: bytes, description: str) -> Block | None:
 
 
 def build_generated_diagram(svg: str) -> Block:
+    """Paper has no tooltips, so the labels that are cut off stand in full below the diagram."""
     description = " ".join(html.unescape(text) for text in re.findall("<desc>(.*?)</desc>", svg))
     styled_svg = reveal_hidden(svg).replace(">", f"><style>{_build_style()}</style>", 1)
-    return _build_diagram(styled_svg, reveal_hidden(description))
+    diagram = _build_diagram(styled_svg, reveal_hidden(description))
+    if labels := list_truncated_labels(styled_svg):
+        return replace(diagram, legend=f"Shortened above: {'; '.join(labels)}")
+    return diagram
 
 
 def draw_mermaid(sources: Sequence[str]) -> dict[str, Block]:

@@ -127,6 +127,8 @@ def _add_block(document: WordDocument, block: Block, number: int) -> None:
             paragraph.paragraph_format.keep_with_next = block.keeps_with_next
         case "picture":
             _add_picture(document, block)
+            if block.legend:
+                document.add_paragraph(_to_xml_text(block.legend), "Caption")
         case "table" | "pairs":
             _add_table(document, block)
         case "item":
