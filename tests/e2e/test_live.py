@@ -119,7 +119,7 @@ def test_a_rollout_is_started_and_rolled_back(
         page,
         release,
         "rollout-new",
-        prepare=lambda current_page: current_page.get_by_label("Gradually").dispatch_event("click"),
+        prepare=lambda current_page: current_page.get_by_role("radio", name="Gradually").dispatch_event("click"),
     )
     page.get_by_label("Share of instances").fill("50")
     page.get_by_role("button", name="Release 1.1").click()
