@@ -153,7 +153,9 @@ class SourceSettingsForm(forms.Form):
         help_text="After this time, the content is deleted. Messages that wait for a decision are kept.",
     )
     max_redrives = forms.IntegerField(
-        initial=3, label="Redriven at most", help_text="Messages that fail more often are held until someone decides."
+        initial=3,
+        label="Redriven at most",
+        help_text="Messages that fail more often are left out until you reopen them.",
     )
     returns_within_seconds = forms.IntegerField(
         initial=600,
