@@ -9,6 +9,7 @@ from console.document.version_view import VersionView
 from console.integration import discussion
 from registry.design import secret_text
 from registry.design.record.findings import InvalidRecord
+from registry.design.writing import leftovers
 from registry.design.writing.drafts import Draft
 from registry.formats.pasted import UnreadableText
 from registry.models import DraftEdit, Revision
@@ -29,6 +30,8 @@ def apply_edit(view: VersionView, edit: Edit) -> tuple[VersionView, Outcome]:
         work = Workspace(revision, edit, view.user)
         _run(work)
         outcome = work.outcome
+        if entry.kind == DraftEdit.Kind.EDIT:
+            outcome.remarks += leftovers.describe_leftovers(revision.record, work.draft.record)
         entry.place = edit.place or outcome.focus or next(iter(outcome.saved), "")
         entry.answer = outcome.model_dump_json(exclude={"saved"}, exclude_defaults=True)
         return work.draft

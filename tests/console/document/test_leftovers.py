@@ -1,0 +1,43 @@
+"""The editor says what has not followed an edit."""
+
+import pytest
+
+from registry.services.authoring import revisions
+from tests.console.browsing import sign_in
+from tests.console.document.blocks import Window, load_revision
+
+EVENTS = {"events": [{"name": "paid", "topic": "orders"}], "topics": [{"name": "orders", "partitions": 3}]}
+
+
+@pytest.fixture
+def open_window(draft, ann):
+    def open_document(document):
+        revisions.save(draft, document, by=ann, if_match=draft.etag)
+        return Window(sign_in(ann))
+
+    return open_document
+
+
+@pytest.mark.parametrize(
+    ("paragraph", "remarks"),
+    [
+        ("Only the pilot uses orders.", ["A paragraph or note still says “orders”."]),
+        ("Only the pilot uses orders.dead and back-orders.", []),
+    ],
+)
+def test_a_rename_points_to_the_paragraphs_with_the_old_name(open_window, paragraph, remarks):
+    window = open_window(EVENTS | {"notes": [{"about": "topics", "text": paragraph}]})
+    assert window.type("topics.0.name", "sales")["remarks"] == remarks
+    assert load_revision().record.notes[0].text == paragraph
+
+
+def test_another_topic_for_an_event_is_no_rename(open_window):
+    [remark] = open_window(EVENTS).type("events.0.topic", "sales")["remarks"]
+    assert remark.startswith("This adds a topic beside orders.")
+    assert [topic.name for topic in load_revision().record.topics] == ["orders", "sales"]
+
+
+def test_only_the_first_event_of_a_synchronous_integration_points_to_the_type(open_window):
+    window = open_window({"overview": {"type": "synchronous"}})
+    remarks = [window.press("add", "events", text=name)["remarks"] for name in ("paid", "refunded")]
+    assert remarks == [["The integration's type is still Synchronous. You can change it in the overview."], []]
