@@ -70,17 +70,29 @@ class Box:
 
     def svg(self) -> str:
         """Return the shape with its text in the center."""
-        texts = self.node.texts
+        room = self.width - (32 if self.node.shape in ("queue", "files") else 16)
+        texts = self._wrap_texts(room)
         x, middle = self.center
         x -= 6 if self.node.shape == "queue" else 0
         shift = 6.0 if self.node.shape == "store" else 0.0
         first = middle - (len(texts) - 1) * LINE / 2 + 4.5 + shift
-        room = self.width - (32 if self.node.shape in ("queue", "files") else 16)
         lines = "".join(text.render_at(x, first + index * LINE, room) for index, text in enumerate(texts))
         return (
             f'<g class="topo-node {self.node.css}" '
             f'data-node="{escape_xml(self.node.key)}">{self._render_shape()}{lines}</g>'
         )
+
+    def _wrap_texts(self, room: float) -> list[Text]:
+        """Wrap each text that then fits whole. The others are cut off."""
+        spare_count = int((self.height - PAD) // LINE) - len(self.node.texts)
+        texts = []
+        for text in self.node.texts:
+            lines = text.wrap(room)
+            if len(lines) - 1 > spare_count or any(line.width > room for line in lines):
+                lines = [text]
+            spare_count -= len(lines) - 1
+            texts += lines
+        return texts
 
     def _render_shape(self) -> str:
         x, y, w, h = self.x, self.y, self.width, self.height
@@ -147,7 +159,7 @@ class Column:
     """One column of boxes. With `spans`, a box may cover rows in which it has no edge."""
 
     min_width: float
-    most: float
+    max_width: float
     spans: bool = False
     nodes: dict[str, Node] = field(default_factory=dict)
     rows: dict[str, list[int]] = field(default_factory=dict)
@@ -179,7 +191,8 @@ class Column:
     def width(self) -> float:
         """The width of the widest node, within limits, or 0 if the column is empty."""
         return max(
-            (min(max(node.preferred_width, self.min_width), self.most) for node in self.nodes.values()), default=0.0
+            (min(max(node.preferred_width, self.min_width), self.max_width) for node in self.nodes.values()),
+            default=0.0,
         )
 
 

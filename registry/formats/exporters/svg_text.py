@@ -3,7 +3,7 @@
 import functools
 import html
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from xml.sax.saxutils import escape
 
 # Widths in thousandths of the font size. They are rather large estimates for a common sans-serif font.
@@ -44,6 +44,17 @@ class Text:
     @property
     def width(self) -> float:
         return measure_width(self.text, self.size, bold=self.bold)
+
+    def wrap(self, max_width: float) -> list["Text"]:
+        """Break the line after spaces, dots, hyphens and the like. A single word may remain too wide."""
+        if self.width <= max_width:
+            return [self]
+        lines = [""]
+        for word in re.split("(?<=[ ./_-])(?=.)", self.text):
+            if lines[-1] and measure_width((lines[-1] + word).rstrip(), self.size, bold=self.bold) > max_width:
+                lines.append("")
+            lines[-1] += word
+        return [replace(self, text=line.rstrip()) for line in lines]
 
     def render_at(self, x: float, y: float, max_width: float = float("inf"), anchor: str = "middle") -> str:
         """Return this line as SVG with its baseline at `y`. Text that is cut off has the full text as a tooltip."""

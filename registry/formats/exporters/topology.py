@@ -111,7 +111,7 @@ class _Drawing:
         self._place_idle()
         if flow.store and flow.store_users:
             columns["store"].place(Node("store", "is-store", flow.store, shape="store"), 0)
-        titles = {zone: min(self._build_zone_title(zone).width, MAX_TITLE_WIDTH) for zone in ZONES}
+        titles = {zone: self._build_zone_title(zone).width for zone in ZONES}
         self.grid.lay_out(self._compute_gap_widths(), titles)
         self.boxes = self.grid.boxes
         self._stretch_store()
@@ -304,7 +304,11 @@ class _Drawing:
             return Text(title, "topo-zone-name", TITLE - 1, bold=True)
         systems = [service for service in self.flow.services if service.side == zone and service.kind == "service"]
         rest = f" · {self.flow.system_names.get(systems[0].key, systems[0].key)}" if len(systems) == 1 else "s"
-        return Text(zone.capitalize() + rest, "topo-zone-name", TITLE - 1, bold=True)
+        named_title = Text(zone.capitalize() + rest, "topo-zone-name", TITLE - 1, bold=True)
+        if named_title.width > MAX_TITLE_WIDTH:
+            # The system's box has its name too.
+            return replace(named_title, text=zone.capitalize())
+        return named_title
 
     def _stretch_store(self) -> None:
         """Make the data store tall enough for straight lines from all services that write to it."""

@@ -160,7 +160,7 @@ def test_what_is_only_calculated_stays_on_the_page(draft, ann):
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_a_label_that_is_cut_off_stands_in_full_below_its_diagram(name, draft, ann):
-    gateway = "The gateway of Sales & Returns in the second data centre"
+    gateway = "Sales&ReturnsGatewayInTheSecondDataCentre"
     store(load_revision().document | {"topology": {"gateway": gateway}}, ann)
     legend = read_chapters(name, ann).partition(squeeze("Shortened above:"))[2].partition(squeeze("Components"))[0]
     assert squeeze(gateway) in legend

@@ -72,7 +72,7 @@ def build_generated_diagram(svg: str) -> Block:
     styled_svg = reveal_hidden(svg).replace(">", f"><style>{_build_style()}</style>", 1)
     diagram = _build_diagram(styled_svg, reveal_hidden(description))
     if labels := list_truncated_labels(styled_svg):
-        return replace(diagram, legend=f"Shortened above: {'; '.join(labels)}")
+        return replace(diagram, legend="\n".join(["Shortened above:", *labels]))
     return diagram
 
 

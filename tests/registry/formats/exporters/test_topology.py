@@ -157,8 +157,20 @@ def test_hostile_names_stay_text(hostile: str) -> None:
     assert hostile not in write_topology_mermaid(record)
 
 
-def test_a_long_name_is_shortened_and_kept_as_a_tooltip() -> None:
-    name = "the-gateway-with-a-name-nobody-will-ever-read-to-its-end"
+def test_a_long_name_wraps_where_its_box_has_room() -> None:
+    name = "Regional Hospital Clinical Order Management"
+    record = documents.parse({"parties": [{"role": "consumer", "system": "orders"}]})
+    root = ElementTree.fromstring(render_topology_svg(record, system_names={"orders": name}))
+    assert [line.text for line in root.iter(SVG + "text")] == [
+        "Consumer",
+        "Regional Hospital",
+        "Clinical Order",
+        "Management",
+    ]
+
+
+@pytest.mark.parametrize("name", ["Gateway" * 8, "the-gateway-" * 12])
+def test_a_name_without_room_is_shortened_and_kept_as_a_tooltip(name: str) -> None:
     svg = render_topology_svg(documents.parse(PAYMENTS | {"topology": {"gateway": name}}))
     assert f"<title>{name}</title>" in svg
     assert "…</text>" in svg
