@@ -70,7 +70,7 @@ def redrive(page: Page) -> None:
     page.get_by_role("main").get_by_role("link", name="Dead letters").click()
     page.get_by_role("link", name="orders.delivered.dead").first.click()
     page.get_by_role("link", name="UnknownTenantException").first.click()
-    page.get_by_role("main").get_by_role("link", name="Redrive…").first.click()
+    page.get_by_role("main").get_by_role("link", name="Redrive these…").click()
     page.get_by_label("What has changed since they failed?").fill("Belgium has a points table now")
     page.get_by_role("button", name="Redrive", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("Finished", timeout=2 * PATIENCE_MS)
