@@ -84,7 +84,7 @@ def find_obstacle(delegation: Delegation) -> str:
         if not permissions.may_change(person):
             return f"{person.name} is an auditor."
     if not permissions.may_stand_in(delegate, holder):
-        return f"{delegate.name} may not sign any role of {holder.name}."
+        return f"{holder.name} no longer has a role that {delegate.name} may sign."
     return ""
 
 

@@ -7,7 +7,8 @@ from django.conf import settings
 from django.core import signing
 from django.utils.crypto import constant_time_compare, salted_hmac
 
-from registry.models import Person
+from registry.access import scoping
+from registry.models import Event, Person
 from registry.services import locks
 from registry.support.errors import NotAllowed
 
@@ -19,9 +20,11 @@ class Link:
     path: str
     lifetime: timedelta
     fix: str
+    ends_with_deactivation: bool = False
+    """Otherwise it works again once the account is reactivated."""
 
     def build_url(self, person: Person) -> str:
-        token = signing.dumps([person.pk, _hash_account_state(person)], salt=self.path)
+        token = signing.dumps([person.pk, self._hash_account_state(person)], salt=self.path)
         # In the query, because the request log contains paths.
         return f"{settings.PUBLIC_URL.rstrip('/')}{self.path}?token={token}"
 
@@ -33,14 +36,20 @@ class Link:
         except signing.BadSignature:
             raise error from None
         person = (locks.lock_people([key]) if lock else Person.objects.in_bulk([key])).get(key)
-        if person is None or not person.is_active or not constant_time_compare(state, _hash_account_state(person)):
+        if person is None or not person.is_active or not constant_time_compare(state, self._hash_account_state(person)):
             raise error
         return person
 
+    def _hash_account_state(self, person: Person) -> str:
+        state = f"{person.password} {person.email}"
+        if self.ends_with_deactivation:
+            with scoping.lift_limits():
+                deactivations = Event.objects.filter(subject=f"person/{person}", kind="person.deactivated")
+                state += f" {person} {deactivations.count()}"
+        return salted_hmac("links", state, algorithm="sha256").hexdigest()[:32]
+
 
 INVITATION = Link("/sign-in/invitation/", timedelta(days=7), "Ask an administrator for a new invitation.")
-RESET = Link("/sign-in/reset/", timedelta(hours=1), "Request a new link on the sign-in page.")
-
-
-def _hash_account_state(person: Person) -> str:
-    return salted_hmac("links", f"{person.password} {person.email}", algorithm="sha256").hexdigest()[:32]
+RESET = Link(
+    "/sign-in/reset/", timedelta(hours=1), "Request a new link on the sign-in page.", ends_with_deactivation=True
+)

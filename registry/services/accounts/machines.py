@@ -47,6 +47,8 @@ def choose_author(integration: Integration | None, username: str = "", *, by: Pe
     author = Person.objects.filter(username=username).first() if username else by.owner
     if author is None or author.is_machine or not permissions.may_edit(author, integration):
         message = f"{username[:150] or by.owner} is not an architect of this integration"
+        if author and not author.is_active:
+            message = f"the account of {author} is deactivated"
         raise Invalid([Problem("author", message, "A machine account can't sign. Name an architect as author.")])
     return author
 

@@ -13,6 +13,7 @@ from registry.dead_letters.redrives import reports
 from registry.models import Event, Notice, OutboxMessage, Person, RedriveJob, Webhook
 from registry.services.accounts import delegations, holdings, machines, people, tokens
 from registry.services.accounts.people import Access
+from registry.support.errors import Invalid
 from server.launching.ports import find_free_port
 from tests import landscape, letters
 from tests.api.conftest import make_token_client
@@ -118,6 +119,23 @@ def test_a_delegation_says_that_its_delegate_has_left_the_team(catalog, ada, cor
     for _ in range(2):
         tasks.recheck.run()
     assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
+
+
+def test_a_holder_who_returns_is_told_that_their_delegation_has_no_effect(catalog, ada, cora, mia):
+    delegate(cora, mia)
+    people.change_access(mia, Access(), by=ada)
+    for is_active in (False, True):
+        people.set_active(cora, is_active=is_active, by=ada)
+        tasks.recheck.run()
+    assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
+
+
+def test_a_machine_is_told_that_its_owner_is_deactivated(ann, ada):
+    machine = machines.create(username="pipeline", name="Pipeline", owner=ann, access=Access(), by=ada)
+    people.set_active(ann, is_active=False, by=ada)
+    machine.refresh_from_db()
+    with pytest.raises(Invalid, match="the account of ann is deactivated"):
+        machines.choose_author(None, by=machine)
 
 
 @pytest.mark.parametrize("pauses_later", [False, True])

@@ -60,3 +60,12 @@ def test_reactivating_revives_only_the_chosen_token(ada, ann):
     for kept in ([issued[0][0].pk], []):
         client.post(f"/people/{ann.pk}/reactivate/", {"kept_tokens": kept})
         assert [bool(tokens.find(secret)) for _, secret in issued] == [True, False]
+
+
+def test_reactivating_revives_no_link_that_resets_the_password(client, ada, ann):
+    client.post("/sign-in/forgot/", {"email": ann.email})
+    old_link = get_mailed_link()
+    for page in ("deactivate", "reactivate"):
+        sign_in(ada).post(f"/people/{ann.pk}/{page}/")
+    client.post("/sign-in/forgot/", {"email": ann.email})
+    assert [client.get(link).status_code for link in (old_link, get_mailed_link())] == [410, 200]
