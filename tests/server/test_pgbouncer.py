@@ -21,11 +21,11 @@ pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
 
 RUN_TASKS = """
 from django.conf import settings
-from django.utils.module_loading import import_string
 from server.celery import app
 
+app.loader.import_default_modules()
 for entry in settings.CELERY_BEAT_SCHEDULE.values():
-    import_string(entry["task"])()
+    app.tasks[entry["task"]]()
 """
 
 

@@ -45,6 +45,7 @@ def get_access() -> list[Any]:
 
 
 def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catalog):
+    earlier_events = list_person_events()
     assert is_signed_in(sign_in_with_sso())
     assert get_access() == [["approvers"], ["payments"], ["payments"], False]
     Person.objects.get(username="sam").groups.add(landscape.get_group("architects"))
@@ -54,7 +55,8 @@ def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catal
     provider.knows("s-1", groups=["unknown"])
     assert not is_signed_in(sign_in_with_sso())
     assert get_access() == [["architects"], [], [], True]
-    assert list_person_events() == ["added", "signed_in", "changed", "signed_in", "changed", "sign_in_failed"]
+    new_events = ["added", "signed_in", "changed", "signed_in", "changed", "sign_in_failed"]
+    assert list_person_events() == [*earlier_events, *new_events]
 
 
 @pytest.mark.parametrize(
