@@ -45,7 +45,10 @@ CASES = {
     "teams": Case(
         {"slug": "search", "name": "Search", "leads": ["cora"], "members": ["paul"]},
         {"members": ["ivy"]},
-        "team.added team.changed team.deleted",
+        # Each step also changes the teams of two people.
+        "person.changed person.changed team.added "
+        "person.changed person.changed team.changed "
+        "person.changed person.changed team.deleted",
     ),
     "systems": Case(
         {"slug": "stripe", "name": "Stripe", "team": "payments", "is_external": True, "vendor": "Stripe"},

@@ -49,7 +49,7 @@ def test_a_preview_names_the_schedule_that_it_cancels(staged, production, ann, z
         staged.entries.get().review.revision, production, due_at=timezone.now() + timedelta(days=1), by=zoe
     )
     Environment.objects.update(release_policy=Environment.ReleasePolicy.AT_ONCE, promoted_from=None)
-    assert "in Production will not run. This version is newer." in preview_effects(ann)[-1]
+    assert "in Production will not run. It ends with the reason: “This version is newer.”" in preview_effects(ann)[-1]
 
 
 def test_a_signer_is_told_of_unresolved_comments(preview, ann, cora, zoe):
