@@ -48,7 +48,7 @@ def test_only_team_members_and_on_call_read_messages(letter, mia, paul, oncall, 
         paul,
         oncall,
     ]
-    for read in (contents.get_masked_content, contents.download_unmasked):
+    for read in (contents.get_masked_content, contents.get_stored_content, contents.download_unmasked):
         with pytest.raises(NotAllowed):
             read(letter, by=mallory)
 

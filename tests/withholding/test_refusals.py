@@ -87,6 +87,11 @@ def test_an_invitation_refuses_it(ada, settings):
         people.invite(**ACCOUNT, email="nora@example.com", by=ada)
 
 
+def test_an_account_from_an_operator_refuses_it(ada):
+    with refuses("name"):
+        people.create_without_mail(username="nora", name=NAME, email="nora@example.com")
+
+
 def test_a_machine_account_refuses_it(ada):
     with refuses("name"):
         machines.create(**ACCOUNT, owner=ada, by=ada)

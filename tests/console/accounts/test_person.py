@@ -9,6 +9,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry import tasks
+from registry.access import permissions
 from registry.dead_letters.redrives import reports
 from registry.models import Event, Notice, OutboxMessage, Person, RedriveJob, Webhook
 from registry.services.accounts import delegations, holdings, machines, people, tokens
@@ -121,6 +122,13 @@ def test_a_delegation_says_that_its_delegate_has_left_the_team(catalog, ada, cor
     assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
 
 
+def test_a_delegate_who_becomes_an_auditor_cannot_sign(review, ada, cora, mia):
+    delegate(cora, mia)
+    people.change_access(mia, Access(frozenset({"auditors"}), teams=frozenset({"checkout"})), by=ada)
+    assert "Mia Marsh is an auditor" in text(sign_in(cora).get("/account/"))
+    assert {offer.reason for offer in permissions.list_role_offers(mia, review)} == {"Auditors can't sign."}
+
+
 def test_a_holder_who_returns_is_told_that_their_delegation_has_no_effect(catalog, ada, cora, mia):
     delegate(cora, mia)
     people.change_access(mia, Access(), by=ada)
@@ -174,3 +182,9 @@ def test_a_retried_mail_loses_only_what_its_reader_may_no_longer_get(review, ada
     people.change_access(cora, Access(), by=ada)
     [message] = deliver_mails()
     assert ("signs for you" in message.subject, "Orders to payments" in message.body) == (True, False)
+
+
+def test_queued_mail_does_not_reach_a_deactivated_person(review, ada, cora, paul):
+    people.set_active(cora, is_active=False, by=ada)
+    addresses = {message.to[0] for message in deliver_mails()}
+    assert (cora.email in addresses, paul.email in addresses) == (False, True)

@@ -187,3 +187,11 @@ def test_a_report_with_too_many_contracts_is_refused(fleet):
     counters = {f"api-{number}": Counters(1, 0) for number in range(MAX_CONTRACTS + 1)}
     with pytest.raises(Invalid, match="has more than 50 contracts"):
         fleet.report("orders-0", IntegrationReport(3, counters=counters))
+
+
+def test_an_override_goes_on_if_its_end_has_another_plan_than_was_shown(approved, catalog, oncall):
+    override = overrides.begin(approved, catalog.environments["production"], patch=PATCH, reason="Outage", by=oncall)
+    with pytest.raises(Conflict, match="changed"):
+        overrides.end(override, by=oncall, seen_plan="outdated")
+    override.refresh_from_db()
+    assert override.ended_at is None

@@ -240,3 +240,11 @@ def test_a_rollout_serves_the_address_of_its_environment(fleet):
     fleet.start()
     contracts = fleet.read_served_settings()["rollout"]["contracts"]
     assert contracts["payments-api"]["endpoint"] == "https://payments.example.com/v1"
+
+
+@pytest.mark.parametrize("end", [rollouts.complete, rollouts.roll_back])
+def test_a_rollout_goes_on_if_its_end_has_another_plan_than_was_shown(fleet: Fleet, end: Any) -> None:
+    rollout = fleet.start()
+    with pytest.raises(Conflict, match="changed"):
+        end(rollout, by=fleet.by, seen_plan="outdated")
+    assert "rollout" in fleet.read_served_settings()
