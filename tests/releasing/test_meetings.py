@@ -279,3 +279,11 @@ def test_a_schedule_runs_while_its_own_version_is_rolled_out(judge, installation
     judge.take("start_rollout", "staging", version=1, confirms=True, by="abe")
     assert judge.take("wait", minutes=4).ended == {("rollout", "staging", "abe")}
     assert installation.read("staging")["version"] == 1
+
+
+def test_a_rollout_ends_when_its_values_leave_the_environment_before_in_two_steps(judge):
+    for retries, total_ms in ((1, 10_000), (0, 10_000), (1, 7_000)):
+        judge.take("approve", design=FIRST_DESIGN | {"payments-api": {"retries": retries, "total_ms": total_ms}})
+    judge.take("start_rollout", "staging", version=1, confirms=False, by="bea")
+    assert judge.take("roll_back", version=1, by="abe").ended == set()
+    assert judge.take("roll_back", version=2, by="abe").ended == {("rollout", "staging", "bea")}

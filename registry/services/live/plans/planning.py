@@ -33,7 +33,9 @@ def plan_release(state: State, step: Step, now: datetime) -> Plan:
         plan.objection = objection
         return plan
     _check_schedule(plan, plan.environment)
-    if plan.after.rollbacks != before.rollbacks:
+    # Which values count as rolled back also depends on the version that is served instead.
+    has_new_baseline = plan.after.revision != before.revision and risks.list_standing_rollbacks(plan.after)
+    if plan.after.rollbacks != before.rollbacks or has_new_baseline:
         _pass_rollback_on(plan)
     return plan
 
