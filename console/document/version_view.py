@@ -26,7 +26,7 @@ from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 from registry.services.traffic import Traffic, load_traffic
-from registry.telemetry.estimates import Estimate, has_blanks
+from registry.telemetry.estimates import Estimate
 
 OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 MAX_OPEN_CONTRACTS = 10
@@ -195,8 +195,8 @@ class VersionView(DiscussedView):
 
     @cached_property
     def traffic(self) -> Traffic:
-        """Only for a version that is being written, or in which traffic could fill a blank."""
-        if self.is_draft or (self.is_editable and any(map(has_blanks, self.record.contracts))):
+        """Only for a version that can be written. Its picture is there before the first edit, so that nothing moves."""
+        if self.is_draft or self.is_editable:
             return load_traffic(self.integration, self.record)
         return Traffic([])
 

@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from registry.design.quantities.plurals import format_count
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract
+from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_amount
 
 from .counted_calls import CountedCalls
-from .differences import LIMITS, TIMEOUTS, find_peak, locate_contract, locate_setting
+from .differences import LIMITS, find_peak, locate_contract, locate_setting
 from .proposals import LOAD_HEADROOM, MAX_PER_MINUTE, MIN_CALLS, round_up
 from .summary import Summary
 from .wording import format_percent, format_period, format_rough
@@ -52,12 +52,6 @@ def list_estimates(contract: Contract, environment: str, summary: Summary) -> It
     if summary.are_outcomes_known:
         measured = f"{format_percent(summary.failed / summary.calls)} of calls failed"
     yield Estimate(pointer, "Circuit breaker", setting, measured)
-
-
-def has_blanks(contract: Contract) -> bool:
-    """Whether traffic could propose a value."""
-    timeouts = [getattr(getattr(contract.policy, part), name) for part, name in TIMEOUTS]
-    return contract.protocol in CALL_PROTOCOLS and None in (contract.expected_requests_per_minute, *timeouts)
 
 
 def propose_load(contract: Contract, usual_per_minute: float) -> str:

@@ -42,7 +42,7 @@ def test_the_first_edit_moves_nothing_and_the_live_value_stands_beside_it(visit,
     after = page.evaluate(LOCATE_VALUES)
     page.locator(".operation-fold > summary").nth(1).click(position={"x": 8, "y": 15})
     picture(page, "layout-edited")
-    assert height <= 5_600
+    assert height <= 5_700
     assert [name for name in before if before[name] != pytest.approx(after[name], abs=1)] == []
 
 
