@@ -63,7 +63,7 @@ def test_chart_is_keyboard_readable_and_palette_works_without_waiting(visit):
     page = visit("ops")
     page.goto("/problems/?source=dead-letters")
     press(page, "j", "Enter")
-    page.get_by_role("link", name=re.compile("UnknownTenantException")).first.click()
+    page.locator("a[href*='/causes/']", has_text="UnknownTenantException").first.click()
     page.wait_for_url(re.compile("/causes/"))
     page.locator(".chart").focus()
     press(page, "End", "ArrowLeft")

@@ -123,14 +123,12 @@ def build_url(page: str, dead: DeadLetter, job: RedriveJob) -> str:
 FIELDS_BY_PAGE = {
     "dead-letters": ["source.trouble"],
     "source": ["source.trouble", "error_class", "group.message"],
-    "letters": ["error_class", "message", "ordering_key"],
+    "letters": ["error_class", "message"],
     "letter": [
         "error_class",
         "message",
         "ordering_key",
         "origin",
-        "position",
-        "partition",
         "attempt",
         "why",
         "body",

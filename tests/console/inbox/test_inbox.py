@@ -103,7 +103,7 @@ def test_seen_or_signed_review_reappears_after_changes_by_others(
     assert [count_inbox_rows(person)["changed"] for person in (cora, paul, ivy)] == [0, 0, 0]
     fresh = rewrite(review, ann)
     assert [count_inbox_rows(person)["changed"] for person in (ann, cora, paul, ivy)] == [0, 1, 1, 0]
-    assert "Ann Archer withdrew Orders to payments 0.1" in text(get_home_page(cora))
+    assert "Withdrawn: Orders to payments 0.1 Ann Archer withdrew it" in text(get_home_page(cora))
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second")
     threads.open_thread(second.revision, path="sla", text="See?", by=ann)
     page = get_home_page(cora)

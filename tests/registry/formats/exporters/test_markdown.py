@@ -197,7 +197,7 @@ def test_round_trip_loses_only_invisible_characters(record: DesignRecord) -> Non
         json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False)))
     )
     imported = read(write_markdown(cleaned, COVER), "a.md")
-    assert imported.document == documents.dump(cleaned)
+    assert imported.document == documents.dump(documents.end_answers(cleaned))
     assert imported.left_out == ()
 
 
