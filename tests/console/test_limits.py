@@ -23,9 +23,9 @@ EXCEPTIONS = {
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",
     "console/dead_letters/sources.py MAX_PATHS": "examples of a full path",
     "console/document/editing/clipboard.py MAX_ROWS_BEFORE_HEADER": "where a header is looked for",
-    "console/inbox/inbox.py MAX_RECENT": "it only promises recent approvals",
     "console/inbox/inbox.py MAX_NOTICES": "the news always end with a link to all",
     "console/inbox/news.py MAX_ROWS": "the same",
+    "console/inbox/news.py MAX_RECENT": "the same, and of approvals it only promises recent ones",
     "console/catalog/landscape.py MAX_CHOICES": "suggestions of a field that takes any name",
     "console/problems/page.py MAX_TEAMS": "the same",
     "console/problems/outage_cards.py MAX_CALLERS": "only buttons; each caller is listed, with a link",
@@ -78,6 +78,12 @@ def test_code_that_cuts_a_list_looks_at_the_rest():
     silent = {f"{path} {limit}" for path, tree in modules for limit in find_silent_cuts(tree)}
 
     assert sorted(silent - EXCEPTIONS.keys()) == [], "Use `shorten`."
+
+
+def test_each_exception_names_a_limit_of_its_file():
+    for exception in EXCEPTIONS:
+        path, limit = exception.split()
+        assert re.search(rf"\b{limit}\b", (PROJECT / path).read_text()), exception
 
 
 def test_a_template_that_cuts_a_list_looks_at_the_rest():
