@@ -27,6 +27,7 @@ from registry.dead_letters.collection import first_look
 from registry.dead_letters.collection.reading_modes import describe_risk
 from registry.dead_letters.connecting import places
 from registry.models import Broker, DeadLetterSource, Person, Team
+from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 from registry.support.errors import Conflict, Invalid
 
 MAX_LISTED = 50
@@ -109,6 +110,7 @@ def _handle_queue(request: PageRequest, key: int, *, takes_over: bool) -> HttpRe
     context |= {
         "broker": broker,
         "form": form,
+        "retention_days": DEFAULT_RETENTION_DAYS,
         "effects": BROKERS[broker.kind].look_risk,
         "take_over_risk": " ".join([BROKERS[broker.kind].consume_risk, *BROKERS[broker.kind].consume_notes.values()])
         if may_take_over

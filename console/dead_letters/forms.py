@@ -13,6 +13,7 @@ from console.forms.numbers import parse_number
 from registry.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment
+from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 
 KINDS_HELP = (
     "RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name is not “body”."
@@ -148,7 +149,7 @@ class SourceSettingsForm(forms.Form):
         help_text="Full paths and headers for the API's filter, one per line. Their values are stored unencrypted.",
     )
     retention_days = forms.IntegerField(
-        initial=30,
+        initial=DEFAULT_RETENTION_DAYS,
         label="Kept for",
         help_text="After this time, the content is deleted. Messages that wait for a decision are kept.",
     )

@@ -24,6 +24,7 @@ from registry.dead_letters.connecting import connections
 from registry.dead_letters.designs import find_designed_topic
 from registry.dead_letters.sources import Mode, Partitioner, Policy
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, Team
+from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 
 PLACE_FIELDS = ("topic", "topic_kind", "place", "place_kind")
 
@@ -129,7 +130,7 @@ class SourceSettingsEntry(Entry):
     """Fields and headers whose values are hidden."""
     searchable: Names = []
     """Fields and headers whose values are stored in clear text for searching."""
-    retention_days: int = 30
+    retention_days: int = DEFAULT_RETENTION_DAYS
     """How long the contents of messages are kept."""
     max_redrives: int = 3
     """How often a message may be redriven."""

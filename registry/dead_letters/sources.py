@@ -18,7 +18,7 @@ from registry.dead_letters.content.personal_fields import list_personal_fields
 from registry.dead_letters.content.remasking import REFRESHING_SETTINGS, hide_newly_masked
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug
 from registry.models import Broker, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, Team
-from registry.models.dead_letters.sources import CONVENTIONS
+from registry.models.dead_letters.sources import CONVENTIONS, DEFAULT_RETENTION_DAYS
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator
@@ -44,7 +44,7 @@ def define(
     place_kind: str = "",
     masked: Iterable[str] = (),
     searchable: Iterable[str] = (),
-    retention_days: int = 30,
+    retention_days: int = DEFAULT_RETENTION_DAYS,
     max_redrives: int = 3,
     unknown_policy: str = "",
     returns_within_seconds: int = 600,

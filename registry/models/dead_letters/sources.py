@@ -14,6 +14,7 @@ from ..catalog import Environment
 from ..checks import both_or_neither
 from .brokers import Broker
 
+DEFAULT_RETENTION_DAYS = 30
 READINGS_KEPT_DAYS = 14
 FAILURE_CONVENTIONS = (
     *("error_class_header", "error_message_header", "stack_header", "origin_header"),
@@ -111,7 +112,7 @@ class DeadLetterSource(models.Model):
     """Whether stale messages also get their cause anew."""
     schemas_hash = models.CharField(max_length=64, blank=True, db_default="")
     """The hash of the design's schemas with which stored messages were last decoded."""
-    retention_days = models.PositiveSmallIntegerField(default=30)
+    retention_days = models.PositiveSmallIntegerField(default=DEFAULT_RETENTION_DAYS)
     max_redrives = models.PositiveSmallIntegerField(default=3)
     unknown_policy = models.CharField(max_length=10, choices=UnknownPolicy, blank=True)
     """"" uses the design's policy: see `guarantees.unknown_policy`."""
