@@ -9,6 +9,7 @@ from console.authoring.presence import describe_state
 from console.document.blocks.listing import build_tree
 from console.document.pickers import Names
 from registry.models import Integration, Organisation
+from registry.services.authoring import revisions
 from tests.console.browsing import read_fragment_form, sign_in
 
 SLUG = "orders-to-payments"
@@ -18,6 +19,11 @@ SCRIPT = {"HX-Request": "true"}
 
 def load_revision(slug=SLUG):
     return Integration.objects.get(slug=slug).current
+
+
+def store(document, by):
+    draft = load_revision()
+    revisions.save(draft, document, by=by, if_match=draft.etag)
 
 
 def parse(html):

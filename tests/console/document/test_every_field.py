@@ -8,18 +8,12 @@ from model_bakery import baker
 from registry.design.record import SECTIONS, documents
 from registry.design.record.contracts import Protocol
 from registry.models import System, Team
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
-from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text
+from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text, store
 from tests.record_fields import build_full_document, list_cases
 
 NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts.0.idempotent_by_nature"}
 """A hash follows from its file, a custom field's name from its definition, and the last from *Safe to repeat*."""
-
-
-def store(document, by):
-    draft = load_revision()
-    revisions.save(draft, document, by=by, if_match=draft.etag)
 
 
 def read_value(page, address):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from registry.services.authoring import revisions
+from registry.design.record.base import MAX_LIST_LENGTH
 from tests.console.browsing import sign_in
-from tests.console.document.blocks import Window, load_revision
+from tests.console.document.blocks import Window, load_revision, store
 
 EVENTS = {"events": [{"name": "paid", "topic": "orders"}], "topics": [{"name": "orders", "partitions": 3}]}
 
@@ -12,7 +12,7 @@ EVENTS = {"events": [{"name": "paid", "topic": "orders"}], "topics": [{"name": "
 @pytest.fixture
 def open_window(draft, ann):
     def open_document(document):
-        revisions.save(draft, document, by=ann, if_match=draft.etag)
+        store(document, ann)
         return Window(sign_in(ann))
 
     return open_document
@@ -35,6 +35,13 @@ def test_another_topic_for_an_event_is_no_rename(open_window):
     [remark] = open_window(EVENTS).type("events.0.topic", "sales")["remarks"]
     assert remark.startswith("This adds a topic beside orders.")
     assert [topic.name for topic in load_revision().record.topics] == ["orders", "sales"]
+
+
+def test_no_topic_is_announced_if_the_list_is_full(open_window):
+    other_topics = [{"name": f"topic-{number}"} for number in range(MAX_LIST_LENGTH - 1)]
+    window = open_window(EVENTS | {"topics": [{"name": "orders"}, *other_topics]})
+    assert window.type("events.0.topic", "sales")["remarks"] == []
+    assert "sales" not in [topic.name for topic in load_revision().record.topics]
 
 
 def test_only_the_first_event_of_a_synchronous_integration_points_to_the_type(open_window):

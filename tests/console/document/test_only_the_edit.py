@@ -9,7 +9,7 @@ from registry.delivery.document import compile_settings
 from registry.services.authoring import revisions
 from tests import landscape
 from tests.console.browsing import sign_in
-from tests.console.document.blocks import Window, load_revision, load_root
+from tests.console.document.blocks import OpenBlock, Window, load_revision, load_root, store
 
 pytestmark = pytest.mark.slow
 RETRY = "contracts.0.policy.retry"
@@ -118,6 +118,12 @@ def test_a_pasted_event_keeps_its_letter_case_and_its_samples_stay_in_the_exampl
     assert [(event.name, event.subject) for event in events] == [("bike.returned", None), ("bike.damaged", None)]
     assert all(json.loads(event.example) == EVENT for event in events)
     assert "event-name-form" not in [finding.code for finding in revisions.list_findings(load_revision())]
+
+
+def test_the_form_of_oauth_asks_for_scopes_in_its_first_sentence(draft, ann):
+    store({"contracts": [{"name": "api", "authentication": {"type": "oauth2_client_credentials"}}]}, ann)
+    sentence = OpenBlock(ann, "/contracts/0/authentication").html.p
+    assert sentence.find(class_="slot", attrs={"data-address": "contracts.0.authentication.scopes"})
 
 
 def test_scopes_split_at_spaces(draft, ann):

@@ -15,19 +15,13 @@ from console.document.blocks.listing import build_tree
 from registry.design.record import documents
 from registry.formats.importers import read
 from registry.models import System
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
-from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text
+from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text, store
 from tests.full_record import FULL
 from tests.programs import find_program
 
 pytestmark = pytest.mark.slow
 MARKER = re.compile(r"w\d+x")
-
-
-def store(document, author):
-    draft = load_revision()
-    revisions.save(draft, document, by=author, if_match=draft.etag)
 
 
 @pytest.fixture
