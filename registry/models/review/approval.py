@@ -102,8 +102,8 @@ class Delegation(models.Model):
     created_at = models.DateTimeField()
     # When both users were notified that the delegation started.
     announced_at = models.DateTimeField(null=True)
-    is_lapse_announced = models.BooleanField(default=False, db_default=False)
-    """Whether both users were told that one of them has lost the right to sign."""
+    announced_obstacle = models.TextField(blank=True, db_default="", default="")
+    """Why the delegate can't sign, as both users were last told."""
     revoked_at = models.DateTimeField(null=True)
     revoked_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
 

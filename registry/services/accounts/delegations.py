@@ -89,12 +89,12 @@ def find_obstacle(delegation: Delegation) -> str:
 
 
 def announce_lapsed() -> None:
-    """Tell both users once. The delegation stays, and works again if the right returns."""
+    """Tell both users of each obstacle once. The delegation stays, and works again if the right returns."""
     for delegation in Delegation.objects.not_ended(timezone.now()).select_related("holder", "delegate"):
         obstacle = find_obstacle(delegation)
-        outdated = Delegation.objects.filter(pk=delegation.pk, is_lapse_announced=not obstacle)
+        outdated = Delegation.objects.filter(pk=delegation.pk).exclude(announced_obstacle=obstacle)
         with transaction.atomic():
-            if outdated.update(is_lapse_announced=bool(obstacle)) and obstacle:
+            if outdated.update(announced_obstacle=obstacle) and obstacle:
                 administration_notices.notify_delegation_lapsed(delegation, obstacle)
 
 

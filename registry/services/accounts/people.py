@@ -13,7 +13,7 @@ from django.db.models import Q
 
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.models import Delegation, Membership, Person, Team
+from registry.models import Membership, Person, Team
 from registry.services import locks, obstacles
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events, person_changes
@@ -141,9 +141,6 @@ def set_active(person: Person, *, is_active: bool, by: Person) -> None:
     with person_changes.record([person], "person.reactivated" if is_active else "person.deactivated", by=by):
         person.save(update_fields=("is_active",))
         sessions.end_all(person)
-    if is_active:
-        # They got no notices while they were deactivated.
-        Delegation.objects.filter(holder=person, is_lapse_announced=True).update(is_lapse_announced=False)
 
 
 # --- steps of the services of accounts, which check the permission and record the event ---------------------------

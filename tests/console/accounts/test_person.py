@@ -129,13 +129,15 @@ def test_a_delegate_who_becomes_an_auditor_cannot_sign(review, ada, cora, mia):
     assert {offer.reason for offer in permissions.list_role_offers(mia, review)} == {"Auditors can't sign."}
 
 
-def test_a_holder_who_returns_is_told_that_their_delegation_has_no_effect(catalog, ada, cora, mia):
+@pytest.mark.parametrize("side", ["holder", "delegate"])
+def test_someone_who_returns_is_told_that_their_delegation_has_no_effect(catalog, ada, cora, mia, side):
+    person = cora if side == "holder" else mia
     delegate(cora, mia)
     people.change_access(mia, Access(), by=ada)
     for is_active in (False, True):
-        people.set_active(cora, is_active=is_active, by=ada)
+        people.set_active(person, is_active=is_active, by=ada)
         tasks.recheck.run()
-    assert Notice.objects.filter(person=cora, kind="delegation.lapsed").count() == 1
+    assert Notice.objects.filter(person=person, kind="delegation.lapsed").count() == 1
 
 
 def test_a_machine_is_told_that_its_owner_is_deactivated(ann, ada):
