@@ -122,7 +122,7 @@ def test_a_pasted_event_keeps_its_letter_case_and_its_samples_stay_in_the_exampl
 
 def test_the_form_of_oauth_asks_for_scopes_in_its_first_sentence(draft, ann):
     store({"contracts": [{"name": "api", "authentication": {"type": "oauth2_client_credentials"}}]}, ann)
-    sentence = OpenBlock(ann, "/contracts/0/authentication").html.p
+    sentence = OpenBlock(ann, "contracts[api].authentication").html.p
     assert sentence.find(class_="slot", attrs={"data-address": "contracts.0.authentication.scopes"})
 
 
