@@ -52,6 +52,7 @@ def django_db_setup(django_test_environment: None, django_db_blocker: DjangoDbBl
 
 @pytest.fixture(scope="session", autouse=True)
 def _tables_are_emptied_after_tests_with_real_transactions() -> Iterator[None]:
+    """Django would use TRUNCATE, which the append-only tables refuse."""
     requests = database.RequestCounter()
 
     def empty_tables(_: TransactionTestCase) -> None:
