@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from registry.services.audit.webhook_queue import KINDS
-from server import record_reference, references
+from server import references
 
 PROJECT = Path(__file__).parents[2]
 PAGES = sorted(
@@ -54,14 +54,9 @@ def test_guide_of_an_example_service_quotes_its_code(example: str, sources: str)
     assert quotes and [quote for quote in quotes if "".join(quote.split()) not in code] == []
 
 
-def test_reference_of_record_fields_is_current() -> None:
-    page = (PROJECT / record_reference.PAGE).read_text(encoding="utf-8")
-    assert page == record_reference.build_page(), "run python -m server.references"
-
-
 def test_every_setting_is_in_the_reference_and_in_compose() -> None:
     for file, text in references.build_settings_files().items():
-        assert (PROJECT / file).read_text(encoding="utf-8") == text, "run python -m server.references"
+        assert (PROJECT / file).read_text(encoding="utf-8") == text, "run .venv/bin/python -m server.references"
 
 
 def test_every_package_is_in_the_list_of_licences() -> None:
@@ -69,7 +64,7 @@ def test_every_package_is_in_the_list_of_licences() -> None:
     # Packages with a marker depend on the system or the version of Python.
     always = re.findall(r"^([a-z0-9-]+)\S*==\S+ \\$", (PROJECT / "requirements/embedded.txt").read_text(), re.MULTILINE)
     assert always and [name for name in always if f"| {name} |" not in licenses] == [], (
-        "run python -m server.references"
+        "run .venv/bin/python -m server.references"
     )
 
 

@@ -25,7 +25,7 @@ _TEMPLATE_REMARK = re.compile(r"\s*\(keep `?processed_events`? for this duration
 def require_quantity(part: type[Part], field: str) -> Quantity:
     quantity = get_quantity(field, part.model_fields[field])
     if quantity is None:
-        raise TypeError(f"{field} measures nothing")
+        raise TypeError(f"{field} is not a number. For a choice, use build_choice_parser.")
     return quantity
 
 
