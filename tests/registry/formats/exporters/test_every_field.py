@@ -17,6 +17,7 @@ from .exported_text import extract_text, list_printed_texts, write_text
 from .samples import export
 
 pytestmark = pytest.mark.django_db
+MISSING_STEP = "See step 2 of docs/development/add-a-field.md."
 
 
 @pytest.mark.parametrize("name", ["markdown", pytest.param("printed", marks=pytest.mark.long("formats"))])
@@ -31,13 +32,13 @@ def test_document_shows_a_change_of_each_field(name: str) -> None:
                 after = write_text(name, documents.replace_value(FULL, pointer, new))
                 is_shown[pointer] = after.count(expected) > before.count(expected) if expected else after != before
     assert len(is_shown) > 250
-    assert [pointer for pointer in is_shown if not is_shown[pointer]] == [], "The exporter lacks these fields."
+    assert [pointer for pointer in is_shown if not is_shown[pointer]] == [], MISSING_STEP
 
 
 def test_every_field_survives_markdown_export_and_import() -> None:
     imported = read(export("markdown", FULL), "a.md")
     assert imported.left_out == (), "template.py has no lower-case key for this label, or its parser refuses the value"
-    assert imported.document == documents.dump(FULL), "See step 2 of docs/development/add-a-field.md."
+    assert imported.document == documents.dump(FULL), MISSING_STEP
 
 
 @pytest.mark.programs
