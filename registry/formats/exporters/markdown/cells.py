@@ -12,6 +12,8 @@ from registry.design.record.base import Part, Trait, list_fields_with, spell_dur
 
 UNSTATED = "—"
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
+QUALIFIER = r"(?i)(?<![^\s(])(?:not|no|never|except|unless|only|if|but|or|else|otherwise|until|without)(?![^\s)])"
+"""A word that the importer takes for a negation, a condition or an alternative, and not for a part of a name."""
 _MARKUP = re.compile(r"[\\|<*`\[~]|(?<![^\W_])_|_(?![^\W_])|&(?=#?\w+;)|(?<=\{)\{")
 _SEPARATORS = re.compile(r"\\.|&#?\w+;|[,;]")
 _DASHES = {"—": "&mdash;", "–": "&ndash;"}
@@ -52,6 +54,10 @@ def escape_heading(value: Any) -> RawMarkdown:
 def escape_words(value: Any, pattern: str) -> RawMarkdown:
     """Escape `pattern` in a value, so that they are not read as part of the sentence around it."""
     return RawMarkdown(re.sub(pattern, lambda match: f"&#{ord(match[0][0])};{match[0][1:]}", escape(value)))
+
+
+def escape_name(name: str | None) -> str | None:
+    return name and escape_words(name, QUALIFIER)
 
 
 def join_list(values: Iterable[Any]) -> RawMarkdown:

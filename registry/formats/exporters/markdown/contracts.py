@@ -25,6 +25,7 @@ from .cells import (
     UNSTATED,
     RawMarkdown,
     escape,
+    escape_name,
     escape_words,
     format_choice,
     format_iso_duration,
@@ -93,7 +94,8 @@ def _format_idempotency(contract: Contract) -> RawMarkdown:
     if not contract.idempotency_header:
         return RawMarkdown(answer)
     # The template's sentence may have an article before the header's name.
-    return RawMarkdown(f"{answer} — use {escape_words(contract.idempotency_header, '(?i)^(an?|the)( |$)')} header")
+    header = escape_words(escape_name(contract.idempotency_header), "(?i)^(an?|the)( |$)")
+    return RawMarkdown(f"{answer} — use {header} header")
 
 
 def _write_authentication(authentication: Authentication) -> Iterator[str]:
@@ -111,7 +113,7 @@ def _write_authentication(authentication: Authentication) -> Iterator[str]:
     optional_rows = (
         ("Second method", format_choice(authentication.second_type)),
         ("Details", authentication.details),
-        ("Scopes", join_list(authentication.scopes)),
+        ("Scopes", join_list(map(escape_name, authentication.scopes))),
         ("Token lifetime", format_iso_duration(authentication.token_lifetime)),
     )
     yield write_table(("Method", "Details"), [*rows, *(row for row in optional_rows if row[1])])
@@ -144,7 +146,7 @@ def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
 
 def _write_operation(operation: Operation) -> Iterator[str]:
     yield write_heading(4, "Request Contract: ", operation.name, with_name=True)
-    endpoint = RawMarkdown(f"{operation.method or UNSTATED} {escape_words(operation.path, '^https?:')}")
+    endpoint = RawMarkdown(f"{operation.method or UNSTATED} {escape_words(escape_name(operation.path), '^https?:')}")
     yield write_lines(("Endpoint", endpoint), *([("Summary", operation.summary)] if operation.summary else []))
     yield write_bullets(
         ("Webhook", operation.webhook),

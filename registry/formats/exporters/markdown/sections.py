@@ -18,6 +18,7 @@ from .cells import (
     RawMarkdown,
     escape,
     escape_line_start,
+    escape_name,
     escape_words,
     format_choice,
     format_iso_duration,
@@ -101,14 +102,16 @@ def write_events(record: DesignRecord) -> Iterator[Piece]:
     yield write_heading(3, "4.2 Topics / Queues")
     topics = [
         (
-            *(
-                topic.name,
-                topic.partitions,
-                format_iso_duration(topic.retention),
-                join_list(topic.consumer_groups),
-                topic.producer,
-            ),
-            *(format_choice(topic.kind), topic.broker, topic.replication_factor, topic.key, topic.dead_letter),
+            escape_name(topic.name),
+            topic.partitions,
+            format_iso_duration(topic.retention),
+            join_list(map(escape_name, topic.consumer_groups)),
+            escape_name(topic.producer),
+            format_choice(topic.kind),
+            escape_name(topic.broker),
+            topic.replication_factor,
+            escape_name(topic.key),
+            escape_name(topic.dead_letter),
         )
         for topic in record.topics
     ]
@@ -119,7 +122,7 @@ def write_events(record: DesignRecord) -> Iterator[Piece]:
     yield BlockEnd("topics")
     yield write_heading(3, "4.3 Ordering Guarantees")
     order = [
-        (ordering.topic, GUARANTEES.get(ordering.guarantee or ""), ordering.scope, ordering.notes)
+        (escape_name(ordering.topic), GUARANTEES.get(ordering.guarantee or ""), ordering.scope, ordering.notes)
         for ordering in record.ordering
     ]
     yield write_table(("Integration", "Ordering", "Scope", "Notes"), order)
@@ -250,7 +253,7 @@ def _format_alert(metric: Metric) -> RawMarkdown:
     """Write the alert of a metric, such as `> 5% for 5 minutes (PT5M)`."""
     sign = SIGNS.get(metric.condition or "", "")
     lasting = format_iso_duration(metric.lasting)
-    unit = escape_words(metric.unit, _AMBIGUOUS_IN_UNIT) if metric.unit else ""
+    unit = escape_words(escape_name(metric.unit), _AMBIGUOUS_IN_UNIT) if metric.unit else ""
     threshold = re.sub(r"\.(?=\d{3}$)", "&period;", escape(metric.threshold))
     level = threshold + unit if unit or metric.threshold is not None else ""
     return RawMarkdown(" ".join(filter(None, (sign, level, f"for {lasting}" if lasting else ""))))
@@ -259,7 +262,7 @@ def _format_alert(metric: Metric) -> RawMarkdown:
 def _write_tracing(tracing: Tracing) -> str:
     if tracing == Tracing():
         return UNSTATED
-    headers = [join_list([header and escape_words(header, r"\band\b")]) for header in tracing.headers]
+    headers = [join_list([header and escape_words(escape_name(header), r"\band\b")]) for header in tracing.headers]
     header_names = " and ".join(filter(None, (", ".join(headers[:-1]), *headers[-1:])))
     sampling = ", ".join(f"{escape(rate.percent)}% in {escape(rate.environment)}" for rate in tracing.sampling)
     tool = escape_words(tracing.tool, "—") if tracing.tool else UNSTATED
@@ -276,5 +279,5 @@ def _format_route(route: AlertRoute) -> RawMarkdown:
     if not route.target:
         return escape(format_choice(route.channel))
     # A `+` or the name of another channel would be read as a second route.
-    target = escape_words(route.target, r"\b(?:PagerDuty|Slack|E-?mail|Webhook)\b").replace("+", "\\+")
+    target = escape_words(escape_name(route.target), r"\b(?:PagerDuty|Slack|E-?mail|Webhook)\b").replace("+", "\\+")
     return RawMarkdown(f"{escape(format_choice(route.channel))} {target}")

@@ -12,6 +12,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.monitoring import Channel
 from registry.design.record.parties import PartyRole
 from registry.design.record.policy import LimitAction
+from registry.formats.exporters.markdown.cells import QUALIFIER
 from registry.support.names import derive_slug
 
 from ..coercion import to_kebab_case
@@ -64,9 +65,6 @@ PHRASES = {
     "causal": ("Causal consistency",),
 }
 """The template's phrases for each choice, and its other common names. Only a whole phrase selects a choice."""
-_QUALIFIER = re.compile(
-    r"[\s(](?:not|no|never|except|unless|only|if|but|or|else|otherwise|until|without)[\s)]", re.IGNORECASE
-)
 _REASONS = {reason.lower() for reason in responses.values()} | {"unprocessable entity", "unprocessable content"}
 _UNKNOWN = ("—", "n/a", "tbd", "tba", "todo", "unknown")
 
@@ -78,7 +76,7 @@ def format_label(field: str) -> str:
 
 def parse_identifier(text: str) -> str | None:
     """Return the name of a thing unchanged, or None if it comes with a negation, a condition or an alternative."""
-    if " " in text and _QUALIFIER.search(f" {text} "):
+    if " " in text and re.search(QUALIFIER, text):
         return None
     return text or None
 

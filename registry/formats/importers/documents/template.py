@@ -56,8 +56,22 @@ def build_choice_parser(field: str, kind: Any) -> ValueParser:
     return FieldParser(field, lambda raw: find_choice(get_args(kind), strip_markdown(find_selected(raw))))
 
 
-def list_parser(field: str, read: Callable[[str], Any] = parse_identifier) -> ValueParser:
+def build_identifier_parser(field: str) -> ValueParser:
+    def parse(raw: str) -> str | None:
+        return strip_markdown(raw) if parse_identifier(strip_markdown(_hide_escaped_words(raw))) else None
+
+    return FieldParser(field, parse)
+
+
+def _hide_escaped_words(raw: str) -> str:
+    """The export escapes a word such as "or" if it belongs to a name."""
+    return re.sub(r"&#\d+;", "_", raw)
+
+
+def list_parser(field: str, read: Callable[[str], Any] = str) -> ValueParser:
     def parse(raw: str) -> list[Any] | None:
+        if not all(parse_identifier(entry) for entry in split_list(_hide_escaped_words(raw)) if entry):
+            return None
         values = [read(entry) if entry else entry for entry in split_list(raw)]
         return None if None in values else values
 
@@ -331,22 +345,22 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
     "topics": (
         "topics",
         {
-            "topic/queue": single_parser("name", parse_identifier),
+            "topic/queue": build_identifier_parser("name"),
             "kind": build_choice_parser("kind", topics.TopicKind),
-            "broker": single_parser("broker", parse_identifier),
+            "broker": build_identifier_parser("broker"),
             "partitions": build_field_parser(topics.Topic, "partitions"),
             "replicas": build_field_parser(topics.Topic, "replication_factor"),
             "retention": build_field_parser(topics.Topic, "retention"),
-            "key": single_parser("key", parse_identifier),
+            "key": build_identifier_parser("key"),
             "consumers": list_parser("consumer_groups"),
-            "producer": single_parser("producer", parse_identifier),
-            "dead letters": single_parser("dead_letter", parse_identifier),
+            "producer": build_identifier_parser("producer"),
+            "dead letters": build_identifier_parser("dead_letter"),
         },
     ),
     "ordering": (
         "ordering",
         {
-            "integration": single_parser("topic", parse_identifier),
+            "integration": build_identifier_parser("topic"),
             "ordering": build_choice_parser("guarantee", ordering.Guarantee),
             "scope": single_parser("scope"),
             "notes": single_parser("notes"),

@@ -2,12 +2,14 @@
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 
 import pytest
+from pydantic import ValidationError
 
 from registry.design.record import documents, pointers
 from registry.design.record.answers import Answer
-from registry.design.record.base import holds_parts
+from registry.design.record.base import Part, holds_parts
 from registry.formats.exporters.flow import build_flow
 from registry.formats.importers import read
 from tests.full_record import FULL, choose_value
@@ -39,6 +41,28 @@ def test_every_field_survives_markdown_export_and_import() -> None:
     imported = read(export("markdown", FULL), "a.md")
     assert imported.left_out == (), "template.py has no lower-case key for this label, or its parser refuses the value"
     assert imported.document == documents.dump(FULL), MISSING_STEP
+
+
+def add_conditions(value):
+    """Return the value with a condition in each text whose type allows one."""
+    if isinstance(value, str):
+        return f"No {value} or (if set) other"
+    if isinstance(value, tuple):
+        return tuple(map(add_conditions, value))
+    if isinstance(value, Part):
+        for field, old in value:
+            with suppress(ValidationError):
+                value = type(value)(**dict(value) | {field: add_conditions(old)})
+    return value
+
+
+def test_words_of_a_condition_survive_markdown_in_every_text() -> None:
+    """In other documents, the importer takes no name that has such a word."""
+    record = add_conditions(FULL)
+    assert record.topics[0].key == f"No {FULL.topics[0].key} or (if set) other"
+    imported = read(export("markdown", record), "a.md")
+    assert imported.left_out == ()
+    assert imported.document == documents.dump(record)
 
 
 @pytest.mark.programs
