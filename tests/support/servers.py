@@ -11,8 +11,6 @@ from urllib.parse import urlsplit
 
 import pytest
 from hypothesis import HealthCheck, Phase, settings
-from hypothesis.internal.conjecture import providers
-from hypothesis.internal.constants_ast import Constants
 
 from server.launching.embedded import Postgres, Valkey
 from tests.support import template_database
@@ -21,8 +19,8 @@ PREFIX = "registry-tests-"
 settings.register_profile(
     "explore", derandomize=False, max_examples=1_000, deadline=None, suppress_health_check=list(HealthCheck)
 )
-# Use the same examples in each run. `--hypothesis-profile=explore` searches for new ones, and shrinks a
-# failing one, which can take minutes.
+# Use the same seed in each run. `--hypothesis-profile=explore` searches for new examples, and shrinks a failing one,
+# which can take minutes.
 settings.register_profile(
     "seeded",
     settings.get_profile("explore"),
@@ -31,8 +29,6 @@ settings.register_profile(
     phases=(Phase.explicit, Phase.generate),
 )
 settings.load_profile("seeded")
-# Hypothesis would also draw from the literals of the loaded modules, which differ between workers and commits.
-providers._get_local_constants = Constants
 NEEDS_NO_SERVER = ("--collect-only", "--help", "-h", "--version", "-V", "--markers", "--fixtures")
 
 # Faster settings for tests, whose data does not have to survive a power failure.

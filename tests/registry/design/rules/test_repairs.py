@@ -3,10 +3,10 @@
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 
 from registry.design.record import DesignRecord, documents
-from registry.design.record.findings import Repair
+from registry.design.record.findings import Finding, Repair
 from registry.design.rules import check
 from tests.strategies import records
 
@@ -15,15 +15,23 @@ from .filled_template import REST, edit
 from .sample import CATALOG, edit_sample
 
 
+def count_alike(finding: Finding, findings: list[Finding]) -> int:
+    return sum((other.code, other.message) == (finding.code, finding.message) for other in findings)
+
+
 def try_repairs(record: DesignRecord) -> set[str]:
     """Apply each repair by itself, and return the codes of their findings."""
     codes = set()
-    for finding in check(record, CATALOG):
+    findings = check(record, CATALOG)
+    for finding in findings:
         if finding.repair:
             repaired = record
             for pointer, value in finding.repair.values:
                 repaired = documents.replace_value(repaired, pointer, value)
-            assert finding not in check(repaired, CATALOG)
+            remaining = check(repaired, CATALOG)
+            if finding in remaining:
+                # A second row with the same name takes over the pointer of a renamed row.
+                assert count_alike(finding, remaining) < count_alike(finding, findings)
             codes.add(finding.code)
     return codes
 
@@ -44,6 +52,7 @@ def test_repairs_leave_nothing_of_their_rule_in_its_case() -> None:
 
 
 @given(records())
+@example(documents.parse({"monitoring": {"metrics": [{"name": "error rate"}, {"name": "error rate"}]}}))
 def test_repairs_work_in_any_record(record: DesignRecord) -> None:
     try_repairs(record)
 
