@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from registry.delivery.document import compile_settings, extract_served_part
@@ -54,6 +54,8 @@ def try_override(contracts: dict[str, Any]) -> OverriddenRecord | InvalidRecord:
 
 
 @given(contracts=PATCHES)
+@example(contracts={"payments-api": {"retry": {"max_retries": 0}, "circuit_breaker": {"forced": "open"}}})
+@example(contracts={"payments-api": {"circuit_breaker": {"alert_after_seconds": None}}})
 def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> None:
     outcome = try_override(contracts)
     if isinstance(outcome, InvalidRecord):
@@ -62,7 +64,7 @@ def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> 
         return
     served = compile_settings(outcome.record, "production", forced=outcome.forced)["contracts"]["payments-api"]
     for part in LIVE_PARTS:
-        values = {name: value for name, value in served[part].items() if name != "forced"}
+        values = {name: value for name, value in served.get(part, {}).items() if name != "forced"}
         type(getattr(Policy(), part)).model_validate(values)
     assert served["circuit_breaker"].get("forced") in (None, "open", "closed")
     assert list_errors(outcome.record) <= list_errors(narrow_to_environment(RECORD, "production"))

@@ -3,7 +3,7 @@
 import re
 from html.parser import HTMLParser
 
-from hypothesis import given
+from hypothesis import example, given
 
 from registry.design.record import DesignRecord, documents
 from registry.formats.exporters.html_page import build_page_css, write_html
@@ -16,6 +16,8 @@ TAGS = (
     "html head meta title style body main nav h1 h2 h3 h4 h5 p br strong ul ol li a div pre code "
     "table thead tbody tr th td svg desc g rect path line polygon text"
 )
+NOTE_TAGS = "b blockquote em h6 hr s"
+"""Only notes may be formatted."""
 
 
 class PageParser(HTMLParser):
@@ -58,9 +60,13 @@ def test_page_is_self_contained_and_shows_the_content_hash() -> None:
 
 
 @given(records())
+@example(documents.parse({"notes": [{"text": "> *a* ~~b~~ <b>c <script>\n\n---\n![x](y)"}]}))
 def test_record_content_is_escaped(record: DesignRecord) -> None:
-    page = PageParser(write_html(documents.parse(documents.dump(record)), COVER))
-    assert set(page.tags) <= set(TAGS.split())
+    document = documents.dump(record)
+    page_without_notes = PageParser(write_html(documents.parse(document | {"notes": []}), COVER))
+    assert set(page_without_notes.tags) <= set(TAGS.split())
+    page = PageParser(write_html(documents.parse(document), COVER))
+    assert set(page.tags) <= {*TAGS.split(), *NOTE_TAGS.split()}
     assert not [
         attribute for attribute in page.attributes if attribute.startswith("on") or attribute in ("style", "src")
     ]
