@@ -14,7 +14,7 @@ UNSTATED = "—"
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
 QUALIFIER = r"(?i)(?<![^\s(])(?:not|no|never|except|unless|only|if|but|or|else|otherwise|until|without)(?![^\s)])"
 """A word that the importer takes for a negation, a condition or an alternative, and not for a part of a name."""
-_MARKUP = re.compile(r"[\\|<*`\[~]|(?<![^\W_])_|_(?![^\W_])|&(?=#?\w+;)|(?<=\{)\{")
+_MARKUP = re.compile(r"[\\|<*`\[~]|(?<![^\W_])_|_(?![^\W_])|&(?=#?\w+;)|(?<=\{)\{|(?<=<!----)>")
 _SEPARATORS = re.compile(r"\\.|&#?\w+;|[,;]")
 _DASHES = {"—": "&mdash;", "–": "&ndash;"}
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 import yaml
-from hypothesis import given
+from hypothesis import example, given
 from markdown_it import MarkdownIt
 
 from registry.design.record import DesignRecord, characters, documents
@@ -192,6 +192,7 @@ def test_demo_record_survives_a_round_trip(path: Path) -> None:
 
 
 @given(records())
+@example(documents.parse({"overview": {"purpose": "An empty comment is <!---->."}}))
 def test_round_trip_loses_only_invisible_characters(record: DesignRecord) -> None:
     cleaned = documents.parse(
         json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False)))
