@@ -31,8 +31,9 @@ def _describe_old_names(before: DesignRecord, edited: DesignRecord) -> Iterator[
 
 def _describe_unused_topics(before: DesignRecord, edited: DesignRecord) -> Iterator[str]:
     listed_topics = {topic.name for topic in edited.topics if topic.name}
-    added_topics = {topic.name for topic in derive(before, edited).topics if topic.name} - listed_topics
     unused_topics = listed_topics - {event.topic for event in edited.events}
     for old_event, _, event in iter_changed(before.events, edited.events):
-        if event.topic in added_topics and old_event.topic in unused_topics:
+        if not event.topic or event.topic in listed_topics or old_event.topic not in unused_topics:
+            continue
+        if event.topic in {topic.name for topic in derive(before, edited).topics}:
             yield f"This adds a topic beside {old_event.topic}. To rename that one, undo, and edit the table of topics."
