@@ -1,5 +1,6 @@
 """The meaning of the design document's labels, columns and headings: where each value belongs, and how it is parsed."""
 
+import html
 import re
 from collections.abc import Callable, Sequence
 from typing import Any, get_args
@@ -64,8 +65,13 @@ def build_identifier_parser(field: str) -> ValueParser:
 
 
 def _hide_escaped_words(raw: str) -> str:
-    """The export escapes a word such as "or" if it belongs to a name."""
-    return re.sub(r"&#\d+;", "_", raw)
+    """The export escapes a word such as "or" if it belongs to a name. An escaped space still separates words."""
+
+    def hide(reference: re.Match[str]) -> str:
+        character = html.unescape(reference[0])
+        return "_" if character.isalpha() or character == "\r" else reference[0]
+
+    return re.sub(r"&#\d{1,7};", hide, raw)
 
 
 def list_parser(field: str, read: Callable[[str], Any] = str) -> ValueParser:

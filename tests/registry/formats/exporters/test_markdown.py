@@ -160,6 +160,13 @@ def test_signatures_and_history_fill_their_tables() -> None:
     assert "| Author | Ann Archer | 2026-01-02 | ed25519:ab… |" in exported
 
 
+@pytest.mark.parametrize("space", [" ", "&#32;", "&#160;"])
+def test_an_alternative_that_was_typed_into_an_export_is_no_name(space: str) -> None:
+    record = documents.parse({"topics": [{"name": "orders", "key": "tenant", "consumer_groups": ["tenant"]}]})
+    edited = write_markdown(record, COVER).replace("| tenant |", f"| tenant{space}or shop |")
+    assert read(edited, "a.md").document["topics"] == [{"name": "orders"}]
+
+
 def test_text_cannot_become_markup() -> None:
     exported = export_lines({"overview": {"purpose": "a|b <script> **x**\n## 3. y `z`"}})
     assert r"**Business Purpose:** a\|b \<script> \*\*x\*\*<br>## 3. y \`z\`" in exported
