@@ -12,6 +12,7 @@ LAST_MIGRATIONS = {
     "0.5.0": "0104_states_as_columns",
     "0.6.0": "0116_redrive_results",
     "0.7.0": "0125_causes_of_findings",
+    "0.8.0": "0133_announced_obstacle",
 }
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'

@@ -9,7 +9,14 @@ from server.places import PROJECT
 from tests.programs import find_program
 from tests.sdk.languages import run_command
 
-COMMITS = {"0.3.0": "307f565", "0.4.0": "ced437a", "0.5.0": "c67b8fe", "0.6.0": "50d9158", "0.7.0": "db38265"}
+COMMITS = {
+    "0.3.0": "307f565",
+    "0.4.0": "ced437a",
+    "0.5.0": "c67b8fe",
+    "0.6.0": "50d9158",
+    "0.7.0": "db38265",
+    "0.8.0": "7daa370",
+}
 TODAY = "today"
 PROGRAMS = Path(__file__).parent / "programs"
 
