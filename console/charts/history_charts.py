@@ -12,11 +12,11 @@ from django.utils import timezone
 from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
+from registry.design.alerts.listing import compute_allowed_share
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.policy import CircuitBreaker
 from registry.design.record.sla import ServiceLevels
-from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health

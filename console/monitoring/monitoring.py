@@ -5,11 +5,11 @@ from typing import Any
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.design.alerts.listing import compute_allowed_share
 from registry.design.record.monitoring import Metric
 from registry.formats.monitoring import RENDERINGS, Subject
-from registry.formats.monitoring.alerts import compute_budget
 from registry.formats.monitoring.observed_rules import describe_sources
-from registry.formats.monitoring.routes import build_plan
+from registry.formats.monitoring.subject import build_plan
 from registry.models import Environment, Integration
 from registry.models.monitoring import history
 from registry.services.live import pact_status
@@ -36,7 +36,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     if design is None or integration.in_force is None:
         return {}
     alert_plan = build_plan(design)
-    values_by_environment = history.load_last_hour(integration, compute_budget(design))
+    values_by_environment = history.load_last_hour(integration, compute_allowed_share(design.record.sla))
     environments = list(values_by_environment)
     targets = synthetic_checks.list_targets(integration, integration.in_force.record)
     return {

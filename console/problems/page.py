@@ -20,11 +20,11 @@ from console.problems import causes, coverage, outage_cards, own_state, ownershi
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
+from registry.design.alerts.listing import FAILING_CALL_ALERTS
 from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Severity
 from registry.design.record.overview import Criticality
 from registry.design.rules import RULES
-from registry.formats.monitoring.alerts import FAILING_CALL_ALERTS
 from registry.models import (
     Alert,
     DeadLetterSource,

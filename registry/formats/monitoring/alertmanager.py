@@ -8,10 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .alerts import ALL_ALERTS, Alert
+from registry.design.alerts.listing import ALL_ALERTS, Alert
+from registry.design.alerts.routes import Plan, Route
+
 from .outages import is_about_outage
-from .routes import Plan, Route, build_plan
-from .subject import MonitoredEnvironment, Subject
+from .subject import MonitoredEnvironment, Subject, build_plan
 from .writing import dump_yaml, escape_template, format_comment
 
 SECRETS = "/etc/alertmanager/secrets"

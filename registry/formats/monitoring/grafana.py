@@ -6,10 +6,11 @@ import json
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .alerts import BUDGET, Alert, format_decimal
-from .routes import build_plan
-from .signals import SIGNALS, build_error_ratio
-from .subject import Subject
+from registry.design.alerts.listing import BUDGET, Alert, format_decimal
+from registry.design.alerts.signals import SIGNALS
+
+from .queries import build_error_ratio
+from .subject import Subject, build_plan
 
 SOURCE = {"type": "prometheus", "uid": "${source}"}
 SCHEMA_VERSION = 36

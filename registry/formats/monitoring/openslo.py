@@ -4,8 +4,10 @@ from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from typing import Any
 
-from .alerts import compute_budget, format_decimal
-from .signals import SIGNALS
+from registry.design.alerts.listing import compute_allowed_share, format_decimal
+from registry.design.alerts.signals import SIGNALS
+
+from .queries import QUERIES
 from .subject import Subject
 from .writing import dump_yaml, format_comment
 
@@ -40,7 +42,7 @@ def _get_purpose(subject: Subject) -> str:
 
 
 def _build_call_objectives(subject: Subject) -> Iterator[dict[str, Any]]:
-    allowed = compute_budget(subject)
+    allowed = compute_allowed_share(subject.record.sla)
     if allowed is None or not 0 < allowed <= 1:
         return
     rejected = f"sum(registry_integration_rejected_total{subject.selector})"
@@ -60,10 +62,10 @@ def _build_call_objectives(subject: Subject) -> Iterator[dict[str, Any]]:
 
 def _build_latency_objectives(subject: Subject) -> Iterator[dict[str, Any]]:
     promised = subject.record.sla.latency_p99_ms
-    computed = SIGNALS["latency_p99_ms"].computed
-    if promised is None or computed is None:
+    build_latency = QUERIES[SIGNALS["latency_p99_ms"]]
+    if promised is None:
         return
-    metric = {"thresholdMetric": _build_query(f"max({computed(subject.selector)})")}
+    metric = {"thresholdMetric": _build_query(f"max({build_latency(subject.selector)})")}
     objective = {"op": "lte", "value": promised, "targetPercent": 99}
     yield _build_objective(subject, "-latency", "Latency p99 in milliseconds", metric, objective)
 

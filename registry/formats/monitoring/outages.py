@@ -4,9 +4,11 @@ This is part of the rules and not left to Alertmanager's inhibition, which never
 and sends a slow alert as soon as the fast one is over.
 """
 
-from .alerts import BUDGET, Alert, require_minimum
-from .routes import SEVERITIES, Plan
-from .signals import SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.listing import BUDGET, Alert
+from registry.design.alerts.routes import SEVERITIES, Plan
+from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
+
+from .conditions import build_condition
 from .subject import Subject
 
 OUTAGE_SEVERITIES = ("critical", "high")
@@ -25,7 +27,7 @@ def is_about_outage(alert: Alert) -> bool:
 
 def build_expression(subject: Subject, plan: Plan, alert: Alert) -> str:
     """Return the alert's expression, without the times at which it would only repeat another alert."""
-    expression = require_minimum(subject, alert)
+    expression = build_condition(subject, alert)
     if alert.metric == BUDGET:
         return _yield_to_faster_budgets(subject, plan, alert, expression)
     if alert.signal in SYMPTOMS and alert.condition == "above":

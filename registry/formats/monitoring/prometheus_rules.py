@@ -2,12 +2,14 @@
 
 from collections.abc import Callable, Iterable, Iterator
 
-from .alerts import BUDGET, RECENT_FAILURES, Alert, build_recent_failures, list_error_ratios, list_recorded_metrics
+from registry.design.alerts.listing import BUDGET, Alert
+from registry.design.alerts.routes import Plan
+from registry.design.alerts.signals import SIGNALS
+
 from .observed_rules import describe_sources, list_observed_rules
 from .outages import build_expression
-from .routes import Plan, build_plan
-from .signals import SIGNALS
-from .subject import Subject
+from .recorded_metrics import RECENT_FAILURES, build_recent_failures, list_error_ratios, list_recorded_metrics
+from .subject import Subject, build_plan
 from .writing import dump_yaml, escape_template, format_comment
 
 PERCENT = '{{ $value | printf "%.3g" }}'

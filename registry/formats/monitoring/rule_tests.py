@@ -9,11 +9,12 @@ from collections.abc import Iterable, Iterator
 from decimal import ROUND_UP, Context, Decimal
 from typing import Any
 
-from .alerts import BUDGET, Alert, format_decimal
+from registry.design.alerts.listing import BUDGET, Alert, format_decimal
+from registry.design.alerts.routes import Plan
+from registry.design.alerts.signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
+
 from .prometheus_rules import build_annotations, build_labels
-from .routes import Plan, build_plan
-from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
-from .subject import Subject
+from .subject import Subject, build_plan
 from .writing import dump_yaml, format_comment
 
 RULES = "prometheus-rules.yml"
@@ -109,7 +110,11 @@ def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
 
 
 def _build_series_labels(alert: Alert) -> dict[str, str]:
-    has_contract = alert.metric != BUDGET and alert.signal.computed and alert.signal is not SIGNALS["dlq_depth"]
+    has_contract = alert.metric != BUDGET and alert.signal not in (
+        CUSTOM,
+        SIGNALS["consumer_lag"],
+        SIGNALS["dlq_depth"],
+    )
     return {"environment": "raised"} | ({"contract": "tested"} if has_contract else {})
 
 

@@ -1,7 +1,9 @@
 """The integration that files are written for."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
+from registry.design.alerts.routes import Plan, plan_alerts
 from registry.design.record import DesignRecord
 
 from .telemetry import Selector, Source
@@ -71,3 +73,12 @@ class Subject:
 def match_service_metrics(slug: str) -> str:
     """Return a PromQL matcher for the time series of this integration and those that name none."""
     return f'integration=~"{slug.replace(".", "[.]")}|"'
+
+
+def match_none_of(label: str, slugs: Iterable[str]) -> str:
+    pattern = "|".join(slug.replace(".", "[.]") for slug in slugs)
+    return f'{label}!~"{pattern}"'
+
+
+def build_plan(subject: Subject) -> Plan:
+    return plan_alerts(subject.record, subject.slug, follows_0_4=subject.follows_0_4)

@@ -8,7 +8,7 @@ from django.db import models
 from django.db.models import ExpressionWrapper, F, Q
 from django.utils import timezone
 
-from registry.formats.monitoring.alerts import FAILING_CALL_ALERTS
+from registry.design.alerts.listing import FAILING_CALL_ALERTS
 from registry.telemetry.current import Reading
 
 from ..authoring.integrations import Integration

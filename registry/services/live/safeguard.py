@@ -8,9 +8,8 @@ from django.db import transaction
 from django.db.models import Q, Subquery
 from django.utils import timezone
 
-from registry.formats.monitoring import Subject
-from registry.formats.monitoring.routes import build_plan
-from registry.formats.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.routes import plan_alerts
+from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.models import Alert, Release
 from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
@@ -102,9 +101,8 @@ def _had_alert_before(release: Release) -> bool:
 
 def _find_delays(release: Release) -> dict[str, timedelta]:
     """Return, by the name of an alert, how long its condition has at least lasted when it starts."""
-    subject = Subject(slug="", name="", version="", record=release.revision.record, environments=(), url="")
     delays: dict[str, timedelta] = {}
-    for alert in build_plan(subject).alerts:
+    for alert in plan_alerts(release.revision.record, "").alerts:
         delay = timedelta(seconds=alert.for_seconds)
         delays[alert.name] = min(delay, delays.get(alert.name, delay))
     return delays

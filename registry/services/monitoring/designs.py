@@ -11,6 +11,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db.models import Func, JSONField, TextField, Value
 from django.db.models.functions import Cast
 
+from registry.design import alerts
 from registry.design.record import SECTIONS, DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.formats import monitoring
@@ -115,5 +116,5 @@ def _load_environments() -> tuple[MonitoredEnvironment, ...]:
 @cache
 def _hash_generator_code() -> str:
     """Return a hash of the code that writes the files, so that their ETags change when it does."""
-    files = sorted(Path(monitoring.__file__).parent.glob("*.py"))
+    files = sorted([*Path(monitoring.__file__).parent.glob("*.py"), *Path(alerts.__file__).parent.glob("*.py")])
     return hashlib.sha256(b"".join(file.read_bytes() for file in files)).hexdigest()

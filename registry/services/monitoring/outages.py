@@ -11,8 +11,8 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import OuterRef
 from django.utils import timezone
 
+from registry.design.alerts.listing import ERROR_ALERTS
 from registry.design.record.durations import format_ms
-from registry.formats.monitoring.alerts import ERROR_ALERTS
 from registry.models import (
     Alert,
     Environment,

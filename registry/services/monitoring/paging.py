@@ -1,19 +1,17 @@
 """Whether the alert routes that are generated from a design can wake anybody."""
 
+from registry.design.alerts.listing import FAILING_CALL_ALERTS, Alert
+from registry.design.alerts.routes import plan_alerts
+from registry.design.alerts.signals import CUSTOM
 from registry.design.record import DesignRecord
-from registry.formats.monitoring import Subject
-from registry.formats.monitoring.alerts import FAILING_CALL_ALERTS, Alert
-from registry.formats.monitoring.routes import build_plan
-from registry.formats.monitoring.signals import CUSTOM
 
 PAGING_CHANNELS = ("pagerduty", "webhook")
 """Other pagers than PagerDuty are reached by a webhook."""
 
 
 def list_paging_alerts(slug: str, record: DesignRecord) -> list[Alert]:
-    subject = Subject(slug=slug, name="", version="", record=record, environments=(), url="")
     alerts: list[Alert] = []
-    for route in build_plan(subject).routes:
+    for route in plan_alerts(record, slug).routes:
         if route.channel in PAGING_CHANNELS:
             alerts += route.alerts
     return alerts

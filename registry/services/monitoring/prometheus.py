@@ -10,7 +10,7 @@ from django.conf import settings
 from django.core.cache import cache
 from redis.exceptions import RedisError
 
-from registry.formats.monitoring.alerts import NAME
+from registry.design.alerts.listing import NAME
 from registry.formats.monitoring.subject import match_service_metrics
 from registry.services import promql
 

@@ -18,7 +18,7 @@ from registry.design.record.parties import Party
 from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring import RENDERINGS, Subject
 from registry.formats.monitoring.alertmanager import build_configuration
-from registry.formats.monitoring.routes import build_plan
+from registry.formats.monitoring.subject import build_plan
 from tests.registry.formats.monitoring.subjects import build_subject
 from tests.registry.formats.monitoring.tools import assert_tools_accept, write
 from tests.strategies import LINES, PIECES, parts

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from registry.formats.monitoring import Subject
-from registry.formats.monitoring.routes import build_plan
+from registry.formats.monitoring.subject import build_plan
 from tests.registry.formats.monitoring.subjects import (
     BREAKER,
     ERROR_RATE,

@@ -13,9 +13,8 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.design.alerts.listing import Alert, list_alerts
 from registry.design.record import DesignRecord
-from registry.formats.monitoring.alerts import Alert, list_alerts
-from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.models import Event, Integration, Person, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from registry.outgoing import probes
@@ -249,7 +248,7 @@ def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
 @pytest.mark.slow
 def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> None:
     record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
-    planned = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))
+    planned = list_alerts(record)
     assert [entry.name for entry in planned if isinstance(entry, Alert)] == ["IntegrationCheckFailed"]
 
 

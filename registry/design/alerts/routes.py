@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from .alerts import Alert, Omission, list_alerts
+from ..record import DesignRecord
+from .listing import Alert, Omission, list_alerts
 from .signals import CUSTOM, SIGNALS
-from .subject import Subject
 
 SEVERITIES = ("critical", "high", "medium", "low")
 STOP_WORDS = frozenset({
@@ -42,19 +42,19 @@ class Plan:
         return (route for route in self.routes if alert in route.alerts)
 
 
-def build_plan(subject: Subject) -> Plan:
+def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -> Plan:
     """Return the alerts and routes of an integration."""
-    entries = list(list_alerts(subject))
+    entries = list(list_alerts(record))
     active_alerts = tuple(entry for entry in entries if isinstance(entry, Alert))
     routes: list[Route] = []
     unrouted: list[Omission] = []
-    for route in subject.record.monitoring.alert_routes:
+    for route in record.monitoring.alert_routes:
         channel, target = route.channel or "", route.target or ""
         if not channel or not target or (channel == "email" and "@" not in target):
             label = f"alert route {route.condition or 'without a condition'}"
             unrouted.append(Omission(label, "It needs a channel and a target that fits it."))
         else:
-            covered = match_alerts(route.condition or "", active_alerts, subject)
+            covered = match_alerts(route.condition or "", active_alerts, slug, follows_0_4=follows_0_4)
             if not covered:
                 unrouted.append(Omission(f"alert route {route.condition}", "The record has no such alert."))
                 continue
@@ -63,13 +63,15 @@ def build_plan(subject: Subject) -> Plan:
     return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
 
 
-def match_alerts(condition: str, candidates: Sequence[Alert], subject: Subject) -> tuple[Alert, ...]:
+def match_alerts(
+    condition: str, candidates: Sequence[Alert], slug: str, *, follows_0_4: bool = False
+) -> tuple[Alert, ...]:
     """Return the alerts that the words name: by metric, or else by severity, or else all of them.
 
     Words that name a kind of alert which the record doesn't have cover nothing, unless they also name a severity.
     """
     words = _split_words(condition)
-    common = STOP_WORDS | _split_words(subject.slug)
+    common = STOP_WORDS | _split_words(slug)
     matches = [
         alert
         for alert in candidates
@@ -77,7 +79,7 @@ def match_alerts(condition: str, candidates: Sequence[Alert], subject: Subject) 
     ]
     if not matches:
         matches = [alert for alert in candidates if alert.severity in words]
-    if not matches and not subject.follows_0_4 and any(words & SIGNALS[name].words for name in UNMISTAKABLE_KINDS):
+    if not matches and not follows_0_4 and any(words & SIGNALS[name].words for name in UNMISTAKABLE_KINDS):
         return ()
     return tuple(matches or candidates)
 

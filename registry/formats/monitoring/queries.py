@@ -1,0 +1,58 @@
+"""How each kind of metric is computed from the registry's own metrics."""
+
+from collections.abc import Callable
+
+from registry.design.alerts.signals import SIGNALS, Signal
+
+BY_CONTRACT = "by (integration, environment, contract)"
+HOLD = "10m"
+"""How long the last value of a gauge counts."""
+
+
+def build_error_ratio(selector: str, window: str, by: str) -> str:
+    """Return the share of calls that failed or were rejected. There is no value while there are no calls."""
+
+    def build_rate(name: str) -> str:
+        return f"rate(registry_integration_{name}_total{selector}[{window}])"
+
+    rejected = build_rate("rejected")
+    return f"sum {by} ({build_rate('failures')} + {rejected}) / (sum {by} ({build_rate('requests')} + {rejected}) > 0)"
+
+
+def _build_latency_query(selector: str) -> str:
+    grouped = BY_CONTRACT.replace(")", ", le)")
+    return f"histogram_quantile(0.99, sum {grouped} (rate(registry_integration_latency_ms_bucket{selector}[5m])))"
+
+
+def _hold(aggregation: str, series: str) -> str:
+    """Aggregate a gauge. While it has no value, as during a restart of the registry, its last one counts."""
+    return f"({aggregation} ({series}) or {aggregation} (last_over_time({series}[{HOLD}])))"
+
+
+def _build_breaker_query(selector: str) -> str:
+    return _hold(f"max {BY_CONTRACT}", f"registry_integration_circuit_open{selector}") + " > bool 0"
+
+
+def _build_dead_letter_query(selector: str) -> str:
+    places = _hold("max by (integration, environment, place)", f"registry_dead_letters_waiting{selector}")
+    return f"sum by (integration, environment) {places}"
+
+
+def _build_lag_query(selector: str) -> str:
+    groups = _hold("max by (integration, environment, topic, consumer_group)", f"registry_consumer_lag{selector}")
+    return f"sum by (integration, environment) {groups}"
+
+
+def build_check_query(selector: str) -> str:
+    return _hold(f"min {BY_CONTRACT}", f"registry_synthetic_check_up{selector}")
+
+
+QUERIES: dict[Signal, Callable[[str], str]] = {
+    SIGNALS["requests_total"]: lambda selector: f"max {BY_CONTRACT} (registry_integration_requests_total{selector})",
+    SIGNALS["error_rate"]: lambda selector: f"100 * {build_error_ratio(selector, '5m', BY_CONTRACT)}",
+    SIGNALS["latency_p99_ms"]: _build_latency_query,
+    SIGNALS["circuit_open"]: _build_breaker_query,
+    SIGNALS["dlq_depth"]: _build_dead_letter_query,
+    SIGNALS["consumer_lag"]: _build_lag_query,
+}
+"""Each returns the PromQL expression for a selector."""
