@@ -1,10 +1,8 @@
 """The demo's Prometheus. It is installed and connected while the registry already runs."""
 
 import json
-import os
 import signal
 import subprocess
-import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
@@ -15,8 +13,8 @@ from registry.demo.switchboard import STARTING
 from server.demo.alerting import start_server
 from server.demo.plain_callers import METRICS
 from server.launching.ports import find_free_port
-from server.launching.processes import Process, StartError, stop, wrap_to_exit_with_parent
-from server.places import PROJECT, get_servers_folder, get_state_folder
+from server.launching.processes import Process, StartError, run_module, stop
+from server.places import get_servers_folder, get_state_folder
 
 FOLDER = get_servers_folder().with_name("prometheus")
 FIRST_READINGS_S = 150
@@ -33,9 +31,9 @@ class DemoPrometheus:
     def run(self) -> None:
         """Never return: Prometheus ends with the thread that started it, and the demo goes on without it."""
         try:
-            _run_step("-m", "server.launching.programs", str(FOLDER))
+            run_module("server.launching.programs", str(FOLDER))
             url = self._start(get_state_folder() / "prometheus")
-            _run_step("-m", "django", "connect_demo_prometheus", url)
+            run_module("django", "connect_demo_prometheus", url)
             assert self.process is not None
             with suppress(subprocess.TimeoutExpired):
                 self.process.wait(FIRST_READINGS_S)
@@ -65,10 +63,3 @@ class DemoPrometheus:
         ]
         self.process = start_server(command, port, get_state_folder() / "log" / "prometheus.log")
         return f"http://127.0.0.1:{port}"
-
-
-def _run_step(*arguments: str) -> None:
-    command = wrap_to_exit_with_parent([sys.executable, *arguments], signal.SIGTERM)
-    step = subprocess.run(command, capture_output=True, text=True, env=os.environ, cwd=PROJECT, check=False)
-    if step.returncode:
-        raise StartError(step.stderr.strip().rpartition("\n")[2][:300])

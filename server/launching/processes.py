@@ -11,6 +11,8 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import Protocol
 
+from server.places import PROJECT
+
 Process = subprocess.Popen[bytes]
 NOTE_EVERY_S = 30.0
 
@@ -58,6 +60,17 @@ def wrap_to_exit_with_parent(command: list[str], exit_signal: signal.Signals) ->
     if setpriv := shutil.which("setpriv"):
         return [setpriv, "--pdeathsig", exit_signal.name.removeprefix("SIG"), "--", *command]
     return command
+
+
+def run_module(module: str, *arguments: str) -> None:
+    """Run a Python module in a process of its own. Raises StartError, which always has a reason."""
+    command = wrap_to_exit_with_parent([sys.executable, "-m", module, *arguments], signal.SIGTERM)
+    process = subprocess.run(command, capture_output=True, text=True, env=os.environ, cwd=PROJECT, check=False)
+    if process.returncode < 0:
+        raise StartError(f"{module} was ended by signal {-process.returncode}.")
+    if process.returncode:
+        last_line = process.stderr.strip().rpartition("\n")[2]
+        raise StartError(last_line[:1_000] or f"{module} ended with status {process.returncode}.")
 
 
 def start_until_ready(

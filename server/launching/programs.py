@@ -1,6 +1,5 @@
 """Installs PostgreSQL, Valkey and the demo's Prometheus from conda-forge, when they are first needed."""
 
-import asyncio
 import fcntl
 import os
 import shutil
@@ -10,7 +9,7 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 
-from server.launching.processes import StartError
+from server.launching.processes import StartError, run_module
 from server.launching.unprivileged import find_accessible_folder
 from server.places import get_servers_folder
 from server.progress import step
@@ -58,7 +57,7 @@ def lock_folder(folder: Path) -> Iterator[None]:
 def install(folder: Path) -> None:
     try:
         _replace_programs(folder, PACKAGES)
-    except Exception as error:  # the library's errors have no common class
+    except (StartError, OSError) as error:
         raise StartError(
             f"PostgreSQL and Valkey could not be installed from {CHANNEL}: {error}\n{ALTERNATIVES}"
         ) from None
@@ -73,26 +72,16 @@ def ensure_packages(folder: Path, packages: tuple[str, ...]) -> None:
         try:
             if not is_installed(folder, packages):
                 _replace_programs(folder, packages)
-        except Exception as error:
-            sys.exit(f"It could not be installed from {CHANNEL}: {' '.join(str(error).split())}")
+        except (StartError, OSError) as error:
+            sys.exit(f"It could not be installed from {CHANNEL}: {error}")
 
 
 def _replace_programs(folder: Path, packages: tuple[str, ...]) -> None:
     for leftover in folder.iterdir():
         shutil.rmtree(leftover) if leftover.is_dir() else leftover.unlink()
-    asyncio.run(download(folder, packages))
+    run_module("server.launching.conda_install", CHANNEL, str(folder.absolute()), *packages)
     (folder / STAMP).write_text("\n".join(packages), encoding="utf-8")
 
 
-async def download(folder: Path, packages: tuple[str, ...]) -> None:
-    # Imported here, because an installed registry with its own servers does not have this library.
-    from rattler import VirtualPackage, solve
-    from rattler import install as unpack
-
-    records = await solve([CHANNEL], packages, virtual_packages=VirtualPackage.detect())
-    await unpack(records, folder, show_progress=False)
-
-
 if __name__ == "__main__":
-    # A process of its own, which gives back the memory that the list of packages takes.
     ensure_prometheus(Path(sys.argv[1]))
