@@ -2,13 +2,14 @@
 
 import random
 from contextlib import ExitStack
-from datetime import timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 
 import psycopg
 import pytest
 
 from registry.models import Event
 from registry.services.audit import events
+from registry.services.operations import backups
 from tests.database import database_url
 from tests.queries import QueryLimit
 
@@ -77,6 +78,34 @@ def test_events_are_found_whose_ids_a_restore_has_freed(ann, client_for, without
     for key in lost:
         Event.objects.create(pk=key, chain="restored", kind="team.saved")
     assert collector.catch_up() == collected + list_hashes(chain="restored")
+
+
+@pytest.mark.parametrize("earlier_restores", [0, 2])
+@pytest.mark.parametrize("new_events", ["restore write write", "write restore write", "restore write restore write"])
+@pytest.mark.parametrize("lost_count", [1, 3, 6])
+def test_each_event_comes_once_if_the_old_database_ran_beyond_the_restore(
+    ann, client_for, without_triggers, tmp_path, earlier_restores, new_events, lost_count
+):
+    def record_restore(made_at):
+        backups.record(backups.RESTORED, tmp_path, {"made_at": made_at.isoformat(), "sha256": ""})
+
+    collector = Collector(client_for(ann), f"{LOG}?size=2")
+    for _ in range(earlier_restores):
+        record_restore(datetime.now(UTC))
+    last_saved_id, made_at = record(ann).pk, datetime.now(UTC)
+    for _ in range(lost_count):
+        record(ann)
+    without_triggers(f"UPDATE registry_event SET at = at + interval '1 hour' WHERE id > {last_saved_id}")
+    collected = list(collector.catch_up())
+    without_triggers(f"DELETE FROM registry_event WHERE id > {last_saved_id}")
+    without_triggers(f"SELECT setval(pg_get_serial_sequence('registry_event', 'id'), {last_saved_id})")
+    for step in new_events.split():
+        if step == "restore":
+            record_restore(made_at)
+            made_at = datetime.now(UTC)
+        else:
+            record(ann)
+    assert collector.catch_up() == collected + list_hashes(pk__gt=last_saved_id)
 
 
 def test_the_log_begins_at_a_time(ann, client_for):

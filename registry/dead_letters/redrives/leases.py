@@ -5,7 +5,6 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from django.conf import settings
-from django.db.models import F
 from django.utils import timezone
 
 from registry.models import RedriveJob
@@ -67,13 +66,19 @@ def _get_lease_seconds() -> float:
 
 
 def take(job_pk: int) -> Lease | None:
+    """One statement claims the fence that follows the one that was read, so only one worker ever gets that number."""
     now = timezone.now()
     ends_at = time.monotonic() + _get_lease_seconds()
     available_job = RedriveJob.objects.needing_worker().without_lease(now).filter(pk=job_pk)
-    if not available_job.update(lease_until=now + timedelta(seconds=_get_lease_seconds()), fence=F("fence") + 1):
+    last_fence = available_job.values_list("fence", flat=True).first()
+    if last_fence is None:
+        return None
+    fence = last_fence + 1
+    lease_until = now + timedelta(seconds=_get_lease_seconds())
+    if not available_job.filter(fence=last_fence).update(lease_until=lease_until, fence=fence):
         return None
     job = RedriveJob.objects.select_related("source__integration", "source__broker__environment").get(pk=job_pk)
-    return Lease(job, job.fence, ends_at)
+    return Lease(job, fence, ends_at)
 
 
 def renew(lease: Lease, *states: str) -> RedriveJob:

@@ -14,7 +14,7 @@ from django.db import connection
 from registry.brokers import Broker
 from registry.dead_letters import edits
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import jobs, recovery, returns, sending, settling
+from registry.dead_letters.redrives import jobs, leases, recovery, returns, sending, settling
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
 from registry.dead_letters.redrives.settling import SendResult
@@ -248,3 +248,29 @@ def test_retention_takes_no_letter_from_a_redrive_in_a_race(
     assert (job.state, count_imbalance()) == ("finished", 0)
     assert ("expired" in list_states(source), len(stream.read_ids())) == (False, 40)
     assert len(set(stream.read_ids())) == len(stream.read_ids())
+
+
+@pytest.mark.parametrize("stalls_after", [1, 2, 3])
+def test_a_worker_that_stalls_while_taking_its_lease_never_shares_a_fence(
+    source: DeadLetterSource, start_redrive: StartRedrive, together: Callable[..., None], stalls_after: int
+) -> None:
+    factories.create_letter(source)
+    job = fast_forward(start_redrive())
+    taken_leases, cursors = [], []
+
+    def take_over() -> None:
+        RedriveJob.objects.update(lease_until=None)
+        taken_leases.append(leases.take(job.pk))
+        RedriveJob.objects.update(lease_until=None)
+
+    def stall(execute: Callable[..., Any], *arguments: Any) -> Any:
+        cursors.append(execute(*arguments))
+        if len(cursors) == stalls_after:
+            together(take_over)
+        return cursors[-1]
+
+    with connection.execute_wrapper(stall):
+        stalled_lease = leases.take(job.pk)
+    [successor] = taken_leases
+    assert successor
+    assert stalled_lease is None or stalled_lease.fence < successor.fence
