@@ -191,7 +191,7 @@ class Harness:
                 self.database.rollback()
 
         if "window_s" in command:
-            forget(self.database, timedelta(seconds=command["window_s"]))
+            forget(self.database, timedelta(seconds=command["window_s"]), group=command.get("forget_group"))
         try:
             return {
                 "result": process_once(

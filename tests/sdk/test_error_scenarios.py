@@ -204,7 +204,7 @@ def test_approved_deduplication_window_is_applied(
             )
             database.execute(statement, (event, age))
         database.commit()
-        assert forget(database, window, table="demo_processed_events") == 1
+        assert forget(database, window, group="payers", table="demo_processed_events") == 1
         assert database.execute("SELECT event_id FROM demo_processed_events").fetchall() == [("new",)]
 
 

@@ -246,7 +246,7 @@ export interface PoolClient {
 
 /** Handles each event once, in a PostgreSQL database. Takes a pool of the `pg` package. */
 export class ProcessedEvents<Client extends PoolClient = PoolClient> {
-  constructor(pool: { connect(): Promise<Client> }, options?: { table?: string });
+  constructor(pool: { connect(): Promise<Client> }, options?: { table?: string; logger?: Logger });
   /** The statement that creates the table. */
   readonly schema: string;
   /**
@@ -259,6 +259,9 @@ export class ProcessedEvents<Client extends PoolClient = PoolClient> {
     effect: (client: Client) => unknown,
     options?: { source?: string },
   ): Promise<"done" | "duplicate">;
-  /** Deletes IDs that are older than the window, and returns their number. */
-  forget(windowMs: number): Promise<number>;
+  /**
+   * Deletes the group's IDs that are older than the window, and returns the number of rows. Use the longest window of
+   * all topics that the group reads. Without a group, it deletes those of every group, and warns if there are several.
+   */
+  forget(windowMs: number, options?: { group?: string }): Promise<number>;
 }

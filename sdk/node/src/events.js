@@ -1,9 +1,10 @@
 "use strict";
 
-/** @import { PoolClient } from "./api.js" */
+/** @import { Logger, PoolClient } from "./api.js" */
 const { createHash } = require("./builtins.js").crypto;
 
 const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
+const ANY_SOURCE_ROW = `source:${"_".repeat(32)}:${"_".repeat(32)}`;
 
 /**
  * The event's ID is inserted before the effect, so a second worker with the same event waits for the first one.
@@ -15,12 +16,14 @@ const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
 class ProcessedEvents {
   #pool;
   #table;
+  #logger;
 
-  /** @param {{ connect(): Promise<Client> }} pool */
-  constructor(pool, { table = "processed_events" } = {}) {
+  /** @param {{ connect(): Promise<Client> }} pool @param {{ table?: string, logger?: Logger }} options */
+  constructor(pool, { table = "processed_events", logger = console } = {}) {
     if (!/^[a-z_]\w*(\.[a-z_]\w*)?$/i.test(table)) throw new TypeError(`"${table}" is not the name of a table`);
     this.#pool = pool;
     this.#table = table;
+    this.#logger = logger;
     this.schema = `CREATE TABLE IF NOT EXISTS ${table} (
       event_id varchar(500) NOT NULL,
       consumer_group varchar(200) NOT NULL,
@@ -47,11 +50,31 @@ class ProcessedEvents {
     });
   }
 
-  /** @param {number} windowMs */
-  async forget(windowMs) {
+  /** @param {number} windowMs @param {{ group?: string }} options */
+  async forget(windowMs, options = {}) {
+    // A name in place of the options would delete the IDs of every group.
+    if (typeof options === "string") throw new TypeError("name the group as { group }");
+    const group = options?.group;
+    if (group !== undefined && !group) throw new TypeError("the name of the group is empty");
     if (!(windowMs >= 0)) throw new TypeError("the window must be a number of milliseconds");
     const statement = `DELETE FROM ${this.#table} WHERE processed_at < ${UTC_NOW} - $1 * interval '1 millisecond'`;
-    return this.#inTransaction(async (client) => (await client.query(statement, [windowMs])).rowCount ?? 0);
+    const { rowCount } = await this.#inTransaction(async (client) => {
+      if (group) {
+        const ownRows = "(consumer_group = $2 OR consumer_group LIKE $3)";
+        return client.query(`${statement} AND ${ownRows}`, [windowMs, group, `${buildSourcePrefix(group)}%`]);
+      }
+      await this.#warnOfSeveralGroups(client);
+      return client.query(statement, [windowMs]);
+    });
+    return rowCount ?? 0;
+  }
+
+  /** @param {Client} client */
+  async #warnOfSeveralGroups(client) {
+    const groups = `SELECT DISTINCT consumer_group FROM ${this.#table} WHERE consumer_group NOT LIKE $1 LIMIT 2`;
+    const { rowCount } = await client.query(groups, [ANY_SOURCE_ROW]);
+    const warning = `${this.#table} holds several consumer groups, and forget deletes the IDs of all: name the group`;
+    if (rowCount === 2) this.#logger.warn(warning);
   }
 
   /**
@@ -60,7 +83,7 @@ class ProcessedEvents {
    */
   async #claim(client, eventId, group, source) {
     if (!source) return this.#insert(client, eventId, group);
-    const prefix = `source:${hash(group)}:`;
+    const prefix = buildSourcePrefix(group);
     const sourceGroup = prefix + hash(source);
     if (!(await this.#insert(client, eventId, sourceGroup))) return false;
     if (await this.#insert(client, eventId, group)) return true;
@@ -97,6 +120,11 @@ class ProcessedEvents {
       client.release(isBroken);
     }
   }
+}
+
+/** @param {string} group */
+function buildSourcePrefix(group) {
+  return `source:${hash(group)}:`;
 }
 
 /** @param {string} text */

@@ -137,13 +137,14 @@ class Slot {
 
   async process(command) {
     this.pool ??= new pg.Pool({ connectionString: DATABASE_URL, max: 1 });
-    const events = new ProcessedEvents(this.pool, { table: "pg_temp.processed_events" });
+    const logger = { warn: (message) => this.warnings.push(message) };
+    const events = new ProcessedEvents(this.pool, { table: "pg_temp.processed_events", logger });
     await this.pool.query(events.schema);
     const effect = async (client) => {
       if (command.fail) throw new Error("asked to fail");
       if (command.roll_back) await client.query("ROLLBACK");
     };
-    if (command.window_s !== undefined) await events.forget(command.window_s * 1_000);
+    if (command.window_s !== undefined) await events.forget(command.window_s * 1_000, { group: command.forget_group });
     const processing = events.processOnce(command.event_id, command.group, effect, { source: command.source });
     return { result: await processing.catch(() => "failed") };
   }

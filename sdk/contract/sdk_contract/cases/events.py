@@ -1,6 +1,7 @@
 """How an SDK processes each event once."""
 
 from ..bench import Bench, case
+from ..harness import HarnessError
 
 
 @case("events", "events")
@@ -59,3 +60,48 @@ def a_consumer_that_passes_no_source_sees_events_that_had_one(bench: Bench) -> N
 
 def _process(bench: Bench, event_id: str, group: str = "payers", **details: object) -> object:
     return bench.harness.query("process", event_id=event_id, group=group, **details)["result"]
+
+
+@case("events", "events", "forget")
+def a_group_forgets_only_its_own_events(bench: Bench) -> None:
+    bench.obey()
+    groups = ("billing", "Billing", "bill", "bill%", "billin_", "source:")
+    events = ({"event_id": "f-1"}, {"event_id": "f-2", "source": "/nl"}, {"event_id": "f-2", "source": "/be"})
+
+    def deliver(group: str) -> set[str]:
+        return {bench.harness.query("process", group=group, **event)["result"] for event in events}
+
+    assert all(deliver(group) == {"done"} for group in groups)
+    for cleaned, window_s in [("billing", 600), *((group, 0) for group in groups)]:
+        bench.harness.query("process", event_id="f-0", group=cleaned, window_s=window_s, forget_group=cleaned)
+        for group in groups:
+            expected = "done" if group == cleaned and not window_s else "duplicate"
+            assert deliver(group) == {expected}, f"{group}, after {cleaned} has forgotten"
+
+
+@case("events", "events", "forget", "warnings")
+def forgetting_without_a_group_warns_of_several_groups(bench: Bench) -> None:
+    bench.obey()
+
+    def count_warnings(group: str, **forgetting: object) -> int:
+        bench.harness.query("process", event_id="f-3", group=group, source="/nl", **forgetting)
+        return sum("several consumer groups" in warning for warning in bench.state()["warnings"])
+
+    earlier = count_warnings("billing", window_s=0)
+    assert count_warnings("clicks", window_s=600) == earlier, "the row of a source is no second group"
+    assert count_warnings("clicks", window_s=600, forget_group="clicks") == earlier
+    assert count_warnings("clicks", window_s=0) == earlier + 1
+    assert bench.harness.query("process", event_id="f-3", group="billing", source="/nl")["result"] == "done"
+
+
+@case("events", "events", "forget")
+def an_empty_group_forgets_nothing(bench: Bench) -> None:
+    bench.obey()
+    bench.harness.query("process", event_id="f-4", group="billing")
+    refusal = ""
+    try:
+        bench.harness.query("process", event_id="f-5", group="billing", window_s=0, forget_group="")
+    except HarnessError as error:
+        refusal = str(error)
+    assert "the name of the group is empty" in refusal
+    assert bench.harness.query("process", event_id="f-4", group="billing")["result"] == "duplicate"

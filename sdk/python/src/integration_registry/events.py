@@ -10,6 +10,7 @@ row was stored without a source, and counts for every source. All SDKs use these
 """
 
 import hashlib
+import logging
 import re
 import sys
 from collections.abc import Awaitable, Callable, Iterator
@@ -40,6 +41,9 @@ _ENDED = (
     "and put a savepoint around what may have to be undone alone"
 )
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(?:\.[A-Za-z_][A-Za-z0-9_]*)?")
+_ANY_SOURCE_ROW = f"source:{'_' * 32}:{'_' * 32}"
+
+log = logging.getLogger("integration_registry")
 
 
 def schema(table: str = TABLE) -> str:
@@ -123,17 +127,26 @@ async def process_once_async(
     return "done" if claim.is_new else "duplicate"
 
 
-def forget(connection: Any, window: timedelta, *, table: str = TABLE) -> int:
-    """Delete IDs that are older than `window`, and return their number. Run this regularly.
+def forget(connection: Any, window: timedelta, *, group: str | None = None, table: str = TABLE) -> int:
+    """Delete the group's IDs that are older than `window`, and return the number of rows. Run this regularly.
 
-    Use the deduplication window from the settings.
+    Use the longest deduplication window of all topics that the group reads. Without `group`, the IDs of every group are
+    deleted, and a warning is logged if the table holds several.
     """
+    if group == "":
+        raise ValueError("the name of the group is empty")
     placeholder = _get_placeholder(connection)
     _require_idle(connection)
     cursor = connection.cursor()
     try:
         before = _format_time(datetime.now(UTC) - window)
-        cursor.execute(f"DELETE FROM {_validate_table(table)} WHERE processed_at < {placeholder}", (before,))  # noqa: S608 - a checked name
+        sql = f"DELETE FROM {_validate_table(table)} WHERE processed_at < {placeholder}"  # noqa: S608 - a checked name
+        if group is None:
+            _warn_of_several_groups(cursor, table, placeholder)
+            cursor.execute(sql, (before,))
+        else:
+            sql += f" AND (consumer_group = {placeholder} OR consumer_group LIKE {placeholder})"
+            cursor.execute(sql, (before, group, f"{_build_source_prefix(group)}%"))
         connection.commit()
         return int(cursor.rowcount)
     except BaseException:
@@ -141,6 +154,13 @@ def forget(connection: Any, window: timedelta, *, table: str = TABLE) -> int:
         raise
     finally:
         cursor.close()
+
+
+def _warn_of_several_groups(cursor: Any, table: str, placeholder: str) -> None:
+    sql = f"SELECT DISTINCT consumer_group FROM {table} WHERE consumer_group NOT LIKE {placeholder} LIMIT 2"  # noqa: S608 - a checked name
+    cursor.execute(sql, (_ANY_SOURCE_ROW,))
+    if len(cursor.fetchall()) > 1:
+        log.warning("%s holds several consumer groups, and forget deletes the IDs of all: name the group", table)
 
 
 class _Claim:
@@ -153,7 +173,7 @@ class _Claim:
         _require_idle(connection)
         self._table = _validate_table(table)
         self._event_id, self._group = event_id, group
-        self._source_prefix = f"source:{_hash(group)}:"
+        self._source_prefix = _build_source_prefix(group)
         self._own_group = self._source_prefix + _hash(source) if source else group
         self._now = _format_time(datetime.now(UTC))
         self.is_new = False
@@ -189,6 +209,10 @@ class _Claim:
 
     def _build(self, sql: str, *parameters: str) -> Statement:
         return sql.format(table=self._table).replace("?", self._mark), parameters
+
+
+def _build_source_prefix(group: str) -> str:
+    return f"source:{_hash(group)}:"
 
 
 def _hash(text: str) -> str:

@@ -11,6 +11,8 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.util.HexFormat;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handles each event once. Its ID is inserted before the effect, in the same transaction, so a second worker with the
@@ -21,6 +23,8 @@ import javax.sql.DataSource;
  */
 public final class ProcessedEvents {
   private static final String UNIQUE_VIOLATION = "23505";
+  private static final String ANY_SOURCE_ROW = "source:" + "_".repeat(32) + ":" + "_".repeat(32);
+  private static final Logger LOG = LoggerFactory.getLogger(ProcessedEvents.class);
 
   public enum Result { DONE, DUPLICATE }
 
@@ -84,15 +88,49 @@ public final class ProcessedEvents {
     }
   }
 
-  /** Deletes IDs that are older than the window, and returns their number. */
+  /**
+   * Deletes the group's IDs that are older than the window, and returns the number of rows. Use the longest window of
+   * all topics that the group reads.
+   */
+  public int forget(Duration window, String group) throws SQLException {
+    if (group == null || group.isEmpty()) {
+      throw new IllegalArgumentException("the name of the group is empty");
+    }
+    return deleteOlder(window, " AND (consumer_group = ? OR consumer_group LIKE ?)", group,
+        buildSourcePrefix(group) + "%");
+  }
+
+  /** Does the same for every group, and logs a warning if the table holds several. */
   public int forget(Duration window) throws SQLException {
+    return deleteOlder(window, "");
+  }
+
+  private int deleteOlder(Duration window, String groupCondition, String... groups) throws SQLException {
+    String sql = "DELETE FROM " + table + " WHERE processed_at < ?" + groupCondition;
     try (Connection connection = database.getConnection();
         var transaction = new Transaction(connection);
-        var delete = connection.prepareStatement("DELETE FROM " + table + " WHERE processed_at < ?")) {
+        var delete = connection.prepareStatement(sql)) {
+      if (groups.length == 0) {
+        warnOfSeveralGroups(connection);
+      }
       delete.setObject(1, LocalDateTime.now(ZoneOffset.UTC).minus(window));
+      for (int index = 0; index < groups.length; index++) {
+        delete.setString(index + 2, groups[index]);
+      }
       int deletedCount = delete.executeUpdate();
       transaction.commit();
       return deletedCount;
+    }
+  }
+
+  private void warnOfSeveralGroups(Connection connection) throws SQLException {
+    String sql = "SELECT DISTINCT consumer_group FROM " + table + " WHERE consumer_group NOT LIKE ?";
+    try (var select = connection.prepareStatement(sql)) {
+      select.setString(1, ANY_SOURCE_ROW);
+      var groups = select.executeQuery();
+      if (groups.next() && groups.next()) {
+        LOG.warn("{} holds several consumer groups, and forget deletes the IDs of all: name the group", table);
+      }
     }
   }
 

@@ -346,7 +346,9 @@ public final class Harness {
     }
     var events = new ProcessedEvents(database, "pg_temp.processed_events");
     database.getConnection().createStatement().execute(events.schema());
-    if (command.has("window_s")) {
+    if (command.has("forget_group")) {
+      events.forget(Duration.ofSeconds(command.get("window_s").asLong()), command.get("forget_group").asText());
+    } else if (command.has("window_s")) {
       events.forget(Duration.ofSeconds(command.get("window_s").asLong()));
     }
     try {
