@@ -5,17 +5,19 @@ from random import Random
 
 import httpx
 import pytest
-from conftest import Call
+from conftest import Call, Connect, wait_until
 from integration_registry import Integration, tracing
 from integration_registry.for_requests import LiveSession
 from integration_registry.settings import Tracing
 from integration_registry.spans import calling
 from opentelemetry import trace as telemetry
+from opentelemetry.instrumentation.httpx import HTTPXClientInstrumentor
 from opentelemetry.instrumentation.requests import RequestsInstrumentor
 from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from sdk_contract.provider import Provider
+from sdk_contract.registry import INTEGRATION, Registry
 
 Obeying = Callable[..., Integration]
 Spans = Callable[[], list[ReadableSpan]]
@@ -112,3 +114,22 @@ def test_an_instrumented_library_has_one_client_span(
     assert (own_span.kind, client_span.kind) == (telemetry.SpanKind.INTERNAL, telemetry.SpanKind.CLIENT)
     assert client_span.context
     assert get_sent_ids(provider)[1] == f"{client_span.context.span_id:016x}"
+
+
+def test_requests_to_the_registry_are_not_traced(
+    registry: Registry, connect: Connect, provider: Provider, spans: Spans
+) -> None:
+    registry.publish(1, endpoint=provider.url)
+    HTTPXClientInstrumentor().instrument()
+    try:
+        with connect() as sdk:
+            sdk.integration("a-draft", wait_s=0)
+            integration = sdk.integration(INTEGRATION, wait_s=30)
+            integration.on_change(lambda *_: httpx.get(f"{provider.url}/from-a-listener"))
+            registry.publish(2, endpoint=f"{provider.url}/v2")
+            wait_until(lambda: provider.seen and registry.reports and spans())
+        httpx.get(f"{provider.url}/after-the-last-report")
+    finally:
+        HTTPXClientInstrumentor().uninstrument()
+    urls = {(span.attributes or {})["http.url"] for span in spans()}
+    assert urls == {f"{provider.url}/from-a-listener", f"{provider.url}/after-the-last-report"}

@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 import httpx
 
-from . import bounds, forks, retry_after, sse
+from . import bounds, forks, retry_after, spans, sse
 from .acceptance import Answer, Refused
 from .certificates import Cert, Verify, context
 from .routes import Proxied, as_proxy, environment_proxy
@@ -79,6 +79,12 @@ class _Bearer(httpx.Auth):
             yield request
 
 
+class _UntracedClient(httpx.Client):
+    def send(self, request: httpx.Request, **options: Any) -> httpx.Response:
+        with spans.suppress_instrumentation():
+            return super().send(request, **options)
+
+
 class Remote(forks.ForkAware):
     """A registry and a token."""
 
@@ -108,7 +114,7 @@ class Remote(forks.ForkAware):
         """Open new connections, since a forked process cannot share those of its parent."""
         self._stream_socket: socket.socket | None = None
         # Redirects are not followed, so that the token is only sent to the registry.
-        self._client = httpx.Client(
+        self._client = _UntracedClient(
             base_url=self.origin + "/",
             headers=self._headers,
             auth=_Bearer(self.token),

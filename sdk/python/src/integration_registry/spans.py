@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from opentelemetry.trace import Span
 
 try:
+    import opentelemetry.context as telemetry_context
     import opentelemetry.trace as telemetry
 except ImportError:
     IS_INSTALLED = False
@@ -29,6 +30,20 @@ else:
 def is_recording() -> bool:
     """Whether the program has set up tracing. Until then, a span would only cost time."""
     return IS_INSTALLED and not isinstance(telemetry.get_tracer_provider(), telemetry.ProxyTracerProvider)
+
+
+@contextmanager
+def suppress_instrumentation() -> Iterator[None]:
+    """Keep the requests of this context out of the program's traces and metrics, as OpenTelemetry's exporters do."""
+    if not IS_INSTALLED:
+        yield
+        return
+    key = getattr(telemetry_context, "_SUPPRESS_INSTRUMENTATION_KEY", "suppress_instrumentation")
+    token = telemetry_context.attach(telemetry_context.set_value(key, True))
+    try:
+        yield
+    finally:
+        telemetry_context.detach(token)
 
 
 def is_instrumented(send: object, library: str) -> bool:
