@@ -163,6 +163,7 @@ def _render_page(
         "comparison": Comparison(current.record, record),
         "repeated_writes": repeated_writes.list_new_sentences(current.record, record),
         "first_retries": repeated_writes.list_first_retries(current.record, record),
+        "first_timeouts": repeated_writes.list_first_timeouts(current.record, record),
         "call_effects": real_calls.list_effects(load_traffic(integration, record), current.record, record),
         "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
     }

@@ -197,6 +197,7 @@ def _render_submit_page(
         "verdict": verdict,
         "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, draft.record),
         "first_retries": repeated_writes.list_first_retries(base.record if base else None, draft.record),
+        "first_timeouts": repeated_writes.list_first_timeouts(base.record if base else None, draft.record),
         "forecast": forecast_approval(integration, draft.record),
         "consumers": consumers.find_visible(draft, draft.record, verdict),
         "dispute": typed["dispute"],

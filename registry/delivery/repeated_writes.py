@@ -1,13 +1,13 @@
 """Says which writes a provider can receive more than once, and how often. Pure functions."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
-from registry.design.record.policy import OperationPolicy
+from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy
 
 from .operations import list_routes
 
@@ -34,12 +34,32 @@ def list_new_sentences(before: DesignRecord | None, record: DesignRecord) -> dic
 
 def list_first_retries(before: DesignRecord | None, record: DesignRecord) -> list[str]:
     """Return the names of the contracts that get retries for the first time."""
-    earlier = {contract.name for contract in filter(has_retries, before.contracts)} if before else set()
-    return [
-        contract.name
-        for contract in record.contracts
-        if contract.name and contract.name not in earlier and has_retries(contract)
-    ]
+    return _list_first(before, record, has_retries)
+
+
+def list_first_timeouts(before: DesignRecord | None, record: DesignRecord) -> list[str]:
+    """Return the names of the contracts that get a timeout for the first time."""
+    return _list_first(before, record, _has_timeout)
+
+
+def _list_first(
+    before: DesignRecord | None, record: DesignRecord, has_setting: Callable[[Contract], bool]
+) -> list[str]:
+    earlier = {contract.name for contract in filter(has_setting, before.contracts)} if before else set()
+    names = [contract.name for contract in filter(has_setting, record.contracts)]
+    return [name for name in names if name and name not in earlier]
+
+
+def _has_timeout(contract: Contract) -> bool:
+    policies: list[Policy | OperationPolicy | EnvironmentPolicy] = [contract.policy]
+    policies += [*contract.policy.operations, *contract.policy.environments]
+    return contract.protocol in CALL_PROTOCOLS and any(
+        policy.timeouts.connect_ms
+        or policy.timeouts.read_ms
+        or policy.timeouts.total_ms
+        or policy.retry.attempt_timeout_ms
+        for policy in policies
+    )
 
 
 def describe(contract: Contract) -> str:

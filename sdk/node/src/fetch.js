@@ -15,7 +15,7 @@ const { isRedirect } = require("./redirects.js");
 const { hasOriginOf, needsBuffering, prepare, selectSettings, withBufferedBody } = require("./request.js");
 const { discardBody } = require("./response.js");
 const { asksTooLong, computeDelayMs, findErrorRow, isFailure, isRetryable } = require("./retries.js");
-const { REFRESH_ACTION } = require("./settings.js");
+const { hasTimeouts, REFRESH_ACTION } = require("./settings.js");
 const { keepSingleTrace } = require("./single-trace.js");
 const { RetryDetector } = require("./stacked-retries.js");
 const { sleep, waitAtMost } = require("./timing.js");
@@ -84,7 +84,7 @@ function createCaller(integration, gate, options) {
     const { tracing } = integration.settingsFor(gate.name);
     addTracingHeaders(request.init.headers, tracing);
     const call = new Call(contract, gate, request, startedAt);
-    if (isFull || contract.retry.maxRetries) warnOfRetries(request);
+    if (isFull || contract.retry.maxRetries || hasTimeouts(contract)) warnOfRetries(request);
     const endTrace = isFull || tracing.traceparent ? keepSingleTrace(request.init.headers.traceparent) : undefined;
     let response;
     try {

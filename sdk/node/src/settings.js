@@ -217,6 +217,11 @@ function buildBlankSettings(integration, contract) {
   return parseDefaults(integration, { contracts: { [contract]: { errors } } }, "signed");
 }
 
+/** @param {import("./api.js").Contract} contract */
+function hasTimeouts({ timeouts, retry }) {
+  return Math.min(timeouts.connectMs, timeouts.readMs, timeouts.totalMs, retry.attemptTimeoutMs ?? Infinity) < NO_LIMIT_MS;
+}
+
 exports.NO_LIMIT_MS = NO_LIMIT_MS;
 exports.buildBlankSettings = buildBlankSettings;
 exports.FINAL_ACTIONS = FINAL_ACTIONS;
@@ -225,3 +230,4 @@ exports.REFRESH_ACTION = REFRESH_ACTION;
 exports.parseRelease = parseRelease;
 exports.parseOverrideEnd = parseOverrideEnd;
 exports.parseDefaults = parseDefaults;
+exports.hasTimeouts = hasTimeouts;

@@ -109,6 +109,20 @@ def test_the_plain_form_offers_three_answers_and_changes_between_them(catalog, a
         assert (contract.idempotent, contract.idempotent_by_nature, contract.idempotency_header) == stored
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("field", ["timeouts.total_ms", "timeouts.read_ms"])
+def test_submit_warns_of_own_retries_at_the_first_timeout(catalog, ann, sign, field):
+    client, url, warning = start(ann, "rest"), f"/integrations/{SLUG}/submit/", "sends a slow write again"
+    assert warning not in client.get(url).text
+    for seconds, is_first in ((2, True), (3, False)):
+        Window(client).type(f"contracts.0.policy.{field}", f"{seconds} s")
+        page = client.get(url)
+        assert page.status_code == 200 and (warning in page.text) == is_first
+        if is_first:
+            client.post(url, form(page, "submit"))
+            sign(Review.objects.get())
+
+
 def test_submit_only_warns_of_own_retries_before_the_first_signed_ones(catalog, ann, sign):
     client, url = start_with_retries(ann, "rest"), f"/integrations/{SLUG}/submit/"
     page = client.get(url)

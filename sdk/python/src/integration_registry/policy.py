@@ -176,9 +176,10 @@ class Policy:
         call.last_result, call.is_redirected = None, False
         line = self.rules.line
         fingerprint = None
-        if self.is_full or contract.retry.max_retries:
+        may_retry = self.is_full or contract.retry.max_retries > 0
+        if may_retry or contract.has_timeouts:
             fingerprint = self._detector.inspect(exchange.method, exchange.url, exchange.headers, contract, line)
-        elif call.has_hooks and contract.retry.attempt_timeout_ms is None:
+        if call.has_hooks and not may_retry and contract.retry.attempt_timeout_ms is None:
             call.is_streamed = True  # no setting needs the body before the hooks run
         call.expects_redirects |= not self.is_full
         traits = RequestTraits(exchange.method, self._add_key(exchange, contract), can_refresh, exchange.has_same_body)

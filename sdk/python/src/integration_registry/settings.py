@@ -175,6 +175,10 @@ class Contract:
         return bool(self.limits) and self.limits[0].is_shared
 
     @property
+    def has_timeouts(self) -> bool:
+        return self.timeouts != NO_TIMEOUTS or self.retry.attempt_timeout_ms is not None
+
+    @property
     def has_retries(self) -> bool:
         return self.retry.max_retries > 0 or any(operation.retry.max_retries for operation in self.operations)
 

@@ -96,7 +96,7 @@ final class Call<T> implements AutoCloseable {
         .toNanos();
     retryDetector = gate.retryDetector;
     boolean keepsBody = mode == Mode.FULL || mayResend;
-    fingerprint = keepsBody ? retryDetector.inspect(original, contract) : null;
+    fingerprint = keepsBody || contract.timeouts().limitsHeaders() ? retryDetector.inspect(original, contract) : null;
     HttpRequest.Builder copy = HttpRequest.newBuilder(original, (name, value) -> true);
     Tracing.addHeaders(name -> original.headers().firstValue(name).isPresent(), copy::setHeader, settings.tracing());
     addIdempotencyKey(original, copy);
