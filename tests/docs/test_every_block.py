@@ -15,6 +15,7 @@ TESTED_ELSEWHERE = {
     "tests/sdk/process_examples.py": [block for block in BLOCKS if block.page == "services/processes.md"],
     "tests/sdk/test_vendor_clients.py": [
         find_block("services/vendor-clients.md", "import openai"),
+        find_block("services/vendor-clients.md", "import anthropic"),
         find_block("services/vendor-clients.md", "import stripe"),
         find_block("services/test.md", "import responses"),
     ],

@@ -129,7 +129,7 @@ def _join_path(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL |
     return url if not base or "?" in base or "#" in base else f"{base.removesuffix('/')}/{url.removeprefix('/')}"
 
 
-def _start_call(request: httpx.Request, endpoint: Callable[[], str], *, is_streamed: bool) -> CallState:
+def start_call(request: httpx.Request, endpoint: Callable[[], str], *, is_streamed: bool) -> CallState:
     """Attach a new call to the request. Without an endpoint, the caller's own URL may receive the credentials."""
     try:
         base_url = endpoint()
@@ -183,7 +183,7 @@ class Client(httpx.Client):
             raise
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
-        call = _start_call(request, self._endpoint, is_streamed=stream)
+        call = start_call(request, self._endpoint, is_streamed=stream)
         call.expects_redirects = _expects_redirects(options, default=self._expects_redirects)
         call.has_hooks = bool(self.event_hooks["response"])
         try:
@@ -219,7 +219,7 @@ class AsyncClient(httpx.AsyncClient):
             raise
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
-        call = _start_call(request, self._endpoint, is_streamed=stream)
+        call = start_call(request, self._endpoint, is_streamed=stream)
         call.expects_redirects = _expects_redirects(options, default=self._expects_redirects)
         call.has_hooks = bool(self.event_hooks["response"])
         try:

@@ -7,10 +7,12 @@ import httpx
 
 from .body_progress import BodyProgress
 from .errors import OutOfTime
+from .httpx_library import Library
 
 
 class _Watch:
-    def __init__(self, stream: Any, body: BodyProgress, own_timeout_s: float | None) -> None:
+    def __init__(self, stream: Any, body: BodyProgress, own_timeout_s: float | None, library: Library) -> None:
+        self._timeout_class = library.module.TimeoutException
         self._stream, self._body, self._own_timeout_s = stream, body, own_timeout_s
 
     def __enter__(self) -> None:
@@ -19,7 +21,7 @@ class _Watch:
     def __exit__(self, _: object, error: BaseException | None, traceback: object) -> None:
         if isinstance(error, Exception):
             own_timeout_s = None if isinstance(error, OutOfTime) else self._own_timeout_s
-            self._body.fail(has_timed_out=isinstance(error, httpx.TimeoutException), own_timeout_s=own_timeout_s)
+            self._body.fail(has_timed_out=isinstance(error, self._timeout_class), own_timeout_s=own_timeout_s)
         elif isinstance(error, GeneratorExit):
             self._body.end()
         else:

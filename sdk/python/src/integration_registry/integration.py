@@ -8,7 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Container
 from datetime import UTC, datetime, timedelta
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeVar
 
 import httpx
 
@@ -29,6 +29,9 @@ from .remote import Remote
 from .settings import NO_TIMEOUTS, NO_TRACING, Contract, ErrorRow, Settings, Topic, Tracing
 from .stats import Stats
 from .transport import AsyncPolicyTransport, PolicyTransport
+from .wrapping import wrap_client
+
+HttpxClient = TypeVar("HttpxClient")
 
 MOST_RESOLVED, MAX_RESOLVED_PER_REQUEST, DIGITS = 10_000, 1_000, 15
 MAX_REPORTED_CONTRACTS, MAX_CONTRACT_NAME_LENGTH = 50, 100
@@ -278,6 +281,15 @@ class Integration:
         policy = Policy(outlet, credentials, quoted_keys=quoted_keys)
         policy_transport = AsyncPolicyTransport(policy, async_connections(options, transport, outlet.mode))
         return AsyncClient(_build_endpoint_getter(outlet, base_url), outlet, policy_transport, **options)
+
+    def wrap(self, contract: str, client: HttpxClient, *, quoted_keys: bool = False) -> HttpxClient:
+        """Make a client of httpx or httpx2 follow this contract's settings, and return the same client.
+
+        It keeps its base URL, headers, timeouts, redirects and pool. Wrap it before its first call.
+        """
+        outlet = self.outlet(contract)
+        wrap_client(client, Policy(outlet, None, quoted_keys=quoted_keys), outlet.choose_base_url)
+        return client
 
     def topic(self, name: str) -> Topic:
         """Return the settings of a topic: its dead letters, ordering and deduplication window. Raises NoSettings."""

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Mapping
-from typing import Generic, TypeVar
+from typing import Generic, Protocol, TypeVar
 from urllib.request import getproxies, proxy_bypass
 
 import httpx
@@ -36,6 +36,13 @@ class Pattern:
             and (not self._host or re.fullmatch(self._host, url.host) is not None)
             and self._port in (None, url.port)
         )
+
+
+class Router(Protocol[T]):
+    """Chooses among the transports of one client."""
+
+    def to(self, url: httpx.URL) -> T: ...
+    def all(self) -> list[T]: ...
 
 
 class Routes(Generic[T]):

@@ -1,8 +1,8 @@
-"""The policy around the synchronous and asynchronous transports of httpx."""
+"""The policy around the synchronous and asynchronous transports of httpx and httpx2."""
 
 import copy
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterable, AsyncIterator, Iterable, Iterator
 from typing import Any
 
 import anyio
@@ -14,21 +14,16 @@ from .call_state import CALL, CallState
 from .calls import Answered, Failed, Send, Verdict
 from .errors import OutOfTime
 from .httpx_body import AsyncWatchedStream, WatchedStream
+from .httpx_library import HTTPX_LIBRARY, Library
 from .policy import Exchange, Policy, read_answer
-from .routes import Routes
+from .routes import Router
 from .settings import NO_LIMIT_MS, limit_or_none
 from .wire import ENDS_AT, ending_at
 
 VERDICT = "integration_registry"
 """The key of the verdict in a response's `extensions`."""
 
-_TIMEOUT_NAMES: dict[type, str] = {
-    httpx.ConnectTimeout: "connect",
-    httpx.ReadTimeout: "read",
-    httpx.WriteTimeout: "write",
-    httpx.PoolTimeout: "pool",
-}
-_PROGRAM_ERRORS = (httpx.UnsupportedProtocol, httpx.LocalProtocolError)
+_TIMEOUT_NAMES = {"ConnectTimeout": "connect", "ReadTimeout": "read", "WriteTimeout": "write", "PoolTimeout": "pool"}
 
 
 class _DefaultSeconds(float):
@@ -42,17 +37,17 @@ DEFAULT_TIMEOUT_S = _DefaultSeconds(5)
 class PolicyTransport(httpx.BaseTransport):
     """Applies a contract's settings to the requests of other transports."""
 
-    def __init__(self, policy: Policy, routes: Routes[httpx.BaseTransport]) -> None:
-        self._policy, self._routes = policy, routes
+    def __init__(self, policy: Policy, routes: Router[httpx.BaseTransport], library: Library = HTTPX_LIBRARY) -> None:
+        self._policy, self._routes, self._library = policy, routes, library
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
         if self._policy.is_idle:
             return _add_plain_verdict(self._routes.to(request.url).handle_request(request))
-        exchange = _SyncExchange(request, self._policy, self._routes.to(request.url))
+        exchange = _SyncExchange(request, self._policy, self._routes.to(request.url), self._library)
         try:
-            if exchange.keeps_body and not isinstance(request.stream, httpx.ByteStream):
-                assert isinstance(request.stream, httpx.SyncByteStream)
-                request.stream = exchange.body = _Parts(list(request.stream))
+            if exchange.keeps_body and not exchange.is_in_memory:
+                assert isinstance(request.stream, Iterable)
+                request.stream = exchange.body = self._library.build_stream(_Parts, list(request.stream))
             if exchange.keeps_body:
                 request.read()
             return exchange.finish(self._policy.run(exchange.call, exchange, exchange.attempt))
@@ -71,17 +66,20 @@ class PolicyTransport(httpx.BaseTransport):
 class AsyncPolicyTransport(httpx.AsyncBaseTransport):
     """The same for asynchronous programs, with asyncio or trio."""
 
-    def __init__(self, policy: Policy, routes: Routes[httpx.AsyncBaseTransport]) -> None:
-        self._policy, self._routes = policy, routes
+    def __init__(
+        self, policy: Policy, routes: Router[httpx.AsyncBaseTransport], library: Library = HTTPX_LIBRARY
+    ) -> None:
+        self._policy, self._routes, self._library = policy, routes, library
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         if self._policy.is_idle:
             return _add_plain_verdict(await self._routes.to(request.url).handle_async_request(request))
-        exchange = _AsyncExchange(request, self._policy, self._routes.to(request.url))
+        exchange = _AsyncExchange(request, self._policy, self._routes.to(request.url), self._library)
         try:
-            if exchange.keeps_body and not isinstance(request.stream, httpx.ByteStream):
-                assert isinstance(request.stream, httpx.AsyncByteStream)
-                request.stream = exchange.body = _Parts([part async for part in request.stream])
+            if exchange.keeps_body and not exchange.is_in_memory:
+                assert isinstance(request.stream, AsyncIterable)
+                parts = [part async for part in request.stream]
+                request.stream = exchange.body = self._library.build_stream(_Parts, parts)
             if exchange.keeps_body:
                 await request.aread()
             return exchange.finish(await self._policy.run_async(exchange.call, exchange, exchange.attempt))
@@ -101,7 +99,8 @@ class AsyncPolicyTransport(httpx.AsyncBaseTransport):
 class _Exchange(Exchange):
     response: httpx.Response | None = None
 
-    def __init__(self, request: httpx.Request, policy: Policy, transport: Any) -> None:
+    def __init__(self, request: httpx.Request, policy: Policy, transport: Any, library: Library) -> None:
+        self._library, self._httpx = library, library.module
         self.method, self.url, self.headers, self.body = request.method, request.url, request.headers, request.stream
         self._request, self._transport = request, transport
         self._name = policy.rules.line.name
@@ -111,8 +110,8 @@ class _Exchange(Exchange):
             policy.rules.begin_call().endpoint or str(request.url.join("/"))
         )
         self._is_full = policy.is_full
-        is_in_memory = isinstance(request.stream, httpx.ByteStream)
-        self.keeps_body = is_in_memory or policy.keeps_body(self.call.base_url, self.method, self.url)
+        self.is_in_memory = isinstance(request.stream, self._httpx.ByteStream)
+        self.keeps_body = self.is_in_memory or policy.keeps_body(self.call.base_url, self.method, self.url)
 
     def has_same_body(self) -> bool:
         return self.keeps_body
@@ -176,25 +175,31 @@ class _Exchange(Exchange):
         ends_at = self._command.total_ends_at if self.call.is_streamed else self._command.ends_at
         self._timeouts["read"] = self._shorten("read", ends_at - time.monotonic())
 
+    def _end_body_in_time(self, response: httpx.Response, deadline: "type[_Deadline | _AsyncDeadline]") -> None:
+        ends_at = self._command.total_ends_at
+        response.stream = self._library.build_stream(deadline, response.stream, ends_at, self._library)
+
     def _watch_body(self, response: httpx.Response, watch: type[WatchedStream | AsyncWatchedStream]) -> None:
         if self.call.is_streamed and not response.is_closed:
             self.call.body = BodyProgress()
-            response.stream = watch(response.stream, self.call.body, self._caller_timeouts.get("read"))
+            own_timeout_s, library = self._caller_timeouts.get("read"), self._library
+            response.stream = library.build_stream(watch, response.stream, self.call.body, own_timeout_s, library)
 
     def _fail(self, error: httpx.TransportError) -> Failed:
         self.error = error
-        if isinstance(error, httpx.PoolTimeout) or self._command.started_at >= self._command.total_ends_at:
+        if isinstance(error, self._httpx.PoolTimeout) or self._command.started_at >= self._command.total_ends_at:
             if self._is_full:
-                self.error = httpx.PoolTimeout(f"{self._name}: no connection became free; the request was not sent")
+                message = f"{self._name}: no connection became free; the request was not sent"
+                self.error = self._httpx.PoolTimeout(message)
             return Failed("not_sent")
-        name = _TIMEOUT_NAMES.get(type(error))
+        name = _TIMEOUT_NAMES.get(type(error).__name__)
         is_callers = name is not None and self._timeouts[name] == self._caller_timeouts.get(name)
         is_excused = is_callers and time.monotonic() < self._command.ends_at
         if name and is_excused:
             self._command.expired_timeout_s = self._timeouts[name]
-        if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
+        if isinstance(error, self._httpx.ConnectError | self._httpx.ConnectTimeout):
             return Failed("unreachable", is_excused)
-        return Failed("timeout" if isinstance(error, httpx.TimeoutException) else "broken", is_excused)
+        return Failed("timeout" if isinstance(error, self._httpx.TimeoutException) else "broken", is_excused)
 
 
 class _SyncExchange(_Exchange):
@@ -208,13 +213,14 @@ class _SyncExchange(_Exchange):
             response: httpx.Response = self._transport.handle_request(request)
             self._limit_body()
             if not self.call.is_streamed:
-                response = _attach_body(response, b"".join(_iter_body(response, command.ends_at)))
+                body = b"".join(_iter_body(response.stream, command.ends_at, self._library))
+                response = _attach_body(response, body, self._library)
             elif self.call.has_total_time:
-                response.stream = _Deadline(response.stream, command.total_ends_at)
+                self._end_body_in_time(response, _Deadline)
             self._watch_body(response, WatchedStream)
-        except _PROGRAM_ERRORS:
+        except (self._httpx.UnsupportedProtocol, self._httpx.LocalProtocolError):
             raise
-        except httpx.TransportError as error:
+        except self._httpx.TransportError as error:
             return self._fail(error)
         finally:
             ENDS_AT.reset(token)
@@ -241,7 +247,7 @@ class _SyncExchange(_Exchange):
     def _check_own_retry(self) -> None:
         """A transport with `retries` waits 0, 0.5, 1, 2 … seconds before it connects again."""
         if time.monotonic() + self._own_wait_s >= self._command.ends_at:
-            raise httpx.ConnectError("no connection could be made, and there is no time for another try")
+            raise self._httpx.ConnectError("no connection could be made, and there is no time for another try")
         self._own_wait_s = 2 * self._own_wait_s or 0.5
 
 
@@ -251,27 +257,27 @@ class _AsyncExchange(_Exchange):
         request = self._build_attempt(command, signed, self._trace)
         command.is_queued = True
         # Another transport may never say that the wait is over.
-        has_pool = isinstance(self._transport, httpx.AsyncHTTPTransport)
+        has_pool = isinstance(self._transport, self._httpx.AsyncHTTPTransport)
         ends_at = command.total_ends_at if has_pool else command.ends_at
         try:
             with anyio.move_on_after(ends_at - time.monotonic()) as self._scope:
                 response: httpx.Response = await self._transport.handle_async_request(request)
                 self._limit_body()
                 if not self.call.is_streamed:
-                    response = _attach_body(response, await _read_body(response))
+                    response = _attach_body(response, await _read_body(response.stream), self._library)
                 elif self.call.has_total_time:
-                    response.stream = _AsyncDeadline(response.stream, command.total_ends_at)
+                    self._end_body_in_time(response, _AsyncDeadline)
                 self._watch_body(response, AsyncWatchedStream)
                 self.response = response
                 return read_answer(response.status_code, response.headers)
-        except _PROGRAM_ERRORS:
+        except (self._httpx.UnsupportedProtocol, self._httpx.LocalProtocolError):
             raise
-        except httpx.TransportError as error:
+        except self._httpx.TransportError as error:
             return self._fail(error)
         finally:
             self._restore_trace()
             command.is_queued &= has_pool
-        error_class = httpx.PoolTimeout if command.is_queued else httpx.ReadTimeout
+        error_class = self._httpx.PoolTimeout if command.is_queued else self._httpx.ReadTimeout
         return self._fail(error_class("the time of this attempt is over"))
 
     async def discard(self) -> None:
@@ -304,8 +310,8 @@ class _Parts(httpx.SyncByteStream, httpx.AsyncByteStream):
 class _Deadline(httpx.SyncByteStream):
     """A streamed body that ends with the time limit of the whole call."""
 
-    def __init__(self, stream: Any, ends_at: float) -> None:
-        self._stream, self._ends_at = stream, ends_at
+    def __init__(self, stream: Any, ends_at: float, library: Library) -> None:
+        self._stream, self._ends_at, self._library = stream, ends_at, library
 
     def __iter__(self) -> Iterator[bytes]:
         parts = iter(self._stream)
@@ -315,12 +321,12 @@ class _Deadline(httpx.SyncByteStream):
             with ending_at(self._ends_at):
                 try:
                     part = next(parts, None)
-                except httpx.TimeoutException:
-                    _check_total_time(self._ends_at)
+                except self._library.module.TimeoutException:
+                    _check_total_time(self._ends_at, self._library)
                     raise
             if part is None:
                 return
-            _check_total_time(self._ends_at)
+            _check_total_time(self._ends_at, self._library)
             yield part
 
     def close(self) -> None:
@@ -328,8 +334,8 @@ class _Deadline(httpx.SyncByteStream):
 
 
 class _AsyncDeadline(httpx.AsyncByteStream):
-    def __init__(self, stream: Any, ends_at: float) -> None:
-        self._stream, self._ends_at = stream, ends_at
+    def __init__(self, stream: Any, ends_at: float, library: Library) -> None:
+        self._stream, self._ends_at, self._library = stream, ends_at, library
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         parts = aiter(self._stream)
@@ -338,9 +344,9 @@ class _AsyncDeadline(httpx.AsyncByteStream):
                 with anyio.fail_after(max(0.0, self._ends_at - time.monotonic())):
                     part = await anext(parts, None)
             except TimeoutError as error:
-                raise OutOfTime("the total time of the call is over") from error
-            except httpx.TimeoutException:
-                _check_total_time(self._ends_at)
+                raise self._library.convert_error(OutOfTime("the total time of the call is over")) from error
+            except self._library.module.TimeoutException:
+                _check_total_time(self._ends_at, self._library)
                 raise
             if part is None:
                 return
@@ -356,37 +362,36 @@ def _add_plain_verdict(response: httpx.Response) -> httpx.Response:
     return response
 
 
-def _check_total_time(ends_at: float) -> None:
+def _check_total_time(ends_at: float, library: Library) -> None:
     if time.monotonic() >= ends_at:
-        raise OutOfTime("the total time of the call is over")
+        raise library.convert_error(OutOfTime("the total time of the call is over"))
 
 
-def _iter_body(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
+def _iter_body(stream: Any, ends_at: float, library: Library) -> Iterator[bytes]:
     """Yield the raw body. Also checks the deadline between parts, for transports that do not support deadlines."""
-    assert isinstance(response.stream, httpx.SyncByteStream)
     try:
-        for part in response.stream:
+        for part in stream:
             yield part
             if time.monotonic() >= ends_at:
-                raise httpx.ReadTimeout("the time of this attempt is over")
+                raise library.module.ReadTimeout("the time of this attempt is over")
     finally:
-        response.stream.close()
+        stream.close()
 
 
-async def _read_body(response: httpx.Response) -> bytes:
-    assert isinstance(response.stream, httpx.AsyncByteStream)
+async def _read_body(stream: Any) -> bytes:
     try:
-        return b"".join([part async for part in response.stream])
+        return b"".join([part async for part in stream])
     finally:
-        await response.stream.aclose()
+        await stream.aclose()
 
 
-def _attach_body(response: httpx.Response, body: bytes) -> httpx.Response:
+def _attach_body(response: httpx.Response, body: bytes, library: Library) -> httpx.Response:
     """Return the same response with its body loaded, still in its original encoding."""
-    response.stream = httpx.ByteStream(body)
+    response.stream = library.module.ByteStream(body)
     if not response.is_closed:
         return response
     # A mock's response is closed from the start, and may be returned again.
-    return httpx.Response(
+    response_class: type[httpx.Response] = library.module.Response
+    return response_class(
         response.status_code, headers=response.headers, stream=response.stream, extensions=response.extensions
     )

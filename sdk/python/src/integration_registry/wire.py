@@ -17,6 +17,7 @@ import httpx
 
 from . import forks, hosts
 from .certificates import get_default_context
+from .httpx_library import Library
 
 ENDS_AT: ContextVar[float | None] = ContextVar("ends_at", default=None)
 
@@ -42,15 +43,17 @@ def _cap_timeout(timeout: float | None, expired: type[Exception]) -> float | Non
 
 
 class _Stream(httpcore.NetworkStream):
-    def __init__(self, stream: httpcore.NetworkStream, opened: "_OpenStreams", generation: int) -> None:
-        self._stream, self._opened, self._generation = stream, opened, generation
+    def __init__(
+        self, stream: httpcore.NetworkStream, opened: "_OpenStreams", generation: int, core: typing.Any
+    ) -> None:
+        self._stream, self._opened, self._generation, self._core = stream, opened, generation, core
         opened.add(self, generation)
 
     def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
-        return self._stream.read(max_bytes, _cap_timeout(timeout, httpcore.ReadTimeout))
+        return self._stream.read(max_bytes, _cap_timeout(timeout, self._core.ReadTimeout))
 
     def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        self._stream.write(buffer, _cap_timeout(timeout, httpcore.WriteTimeout))
+        self._stream.write(buffer, _cap_timeout(timeout, self._core.WriteTimeout))
 
     def close(self) -> None:
         self._stream.close()
@@ -59,11 +62,13 @@ class _Stream(httpcore.NetworkStream):
     def start_tls(
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
     ) -> httpcore.NetworkStream:
-        remaining = _cap_timeout(timeout, httpcore.ConnectTimeout)
+        remaining = _cap_timeout(timeout, self._core.ConnectTimeout)
         hosts.adapt_to_gevent(ssl_context)
-        encrypted = self._stream.start_tls(ssl_context, server_hostname, remaining)
-        self._opened.discard(self)
-        return _Stream(encrypted, self._opened, self._generation)
+        try:
+            encrypted = self._stream.start_tls(ssl_context, server_hostname, remaining)
+        finally:
+            self._opened.discard(self)  # a failed handshake closes the socket
+        return _Stream(encrypted, self._opened, self._generation, self._core)
 
     def get_extra_info(self, info: str) -> typing.Any:
         return self._stream.get_extra_info(info)
@@ -100,8 +105,8 @@ class _OpenStreams:
 
 
 class _Backend(httpcore.NetworkBackend):
-    def __init__(self, opened: _OpenStreams) -> None:
-        self._backend, self._opened = httpcore.SyncBackend(), opened
+    def __init__(self, backend: httpcore.NetworkBackend, opened: _OpenStreams, core: typing.Any) -> None:
+        self._backend, self._opened, self._core = backend, opened, core
 
     def connect_tcp(
         self,
@@ -111,10 +116,24 @@ class _Backend(httpcore.NetworkBackend):
         local_address: str | None = None,
         socket_options: Iterable[typing.Any] | None = None,
     ) -> httpcore.NetworkStream:
-        remaining = _cap_timeout(timeout, httpcore.ConnectTimeout)
+        remaining = _cap_timeout(timeout, self._core.ConnectTimeout)
         generation = self._opened.generation
         stream = self._backend.connect_tcp(host, port, remaining, local_address, socket_options)
-        return _Stream(stream, self._opened, generation)
+        return _Stream(stream, self._opened, generation, self._core)
+
+    def connect_unix_socket(
+        self, path: str, timeout: float | None = None, socket_options: Iterable[typing.Any] | None = None
+    ) -> httpcore.NetworkStream:
+        remaining = _cap_timeout(timeout, self._core.ConnectTimeout)
+        stream = self._backend.connect_unix_socket(path, remaining, socket_options)
+        return _Stream(stream, self._opened, self._opened.generation, self._core)
+
+
+def add_deadlines(transport: typing.Any, library: Library) -> None:
+    """Make the further connections of a program's own transport obey `ending_at`, if it has a synchronous pool."""
+    pool: typing.Any = getattr(transport, "_pool", None)
+    if isinstance(pool, library.core.ConnectionPool) and not isinstance(pool._network_backend, _Backend):
+        pool._network_backend = _Backend(pool._network_backend, _OpenStreams(), library.core)
 
 
 class DeadlineTransport(httpx.HTTPTransport, forks.ForkAware):
@@ -129,7 +148,8 @@ class DeadlineTransport(httpx.HTTPTransport, forks.ForkAware):
         """Open new connections in a forked process, because two processes on one would read each other's responses."""
         super().__init__(**self._options)
         self._opened = _OpenStreams()
-        self._pool._network_backend = _Backend(self._opened)  # httpx doesn't pass this option of httpcore on
+        # httpx doesn't pass this option of httpcore on.
+        self._pool._network_backend = _Backend(httpcore.SyncBackend(), self._opened, httpcore)
 
     def close(self) -> None:
         super().close()
