@@ -219,7 +219,9 @@ function buildBlankSettings(integration, contract) {
 
 /** @param {import("./api.js").Contract} contract */
 function hasTimeouts({ timeouts, retry }) {
-  return Math.min(timeouts.connectMs, timeouts.readMs, timeouts.totalMs, retry.attemptTimeoutMs ?? Infinity) < NO_LIMIT_MS;
+  return (
+    Math.min(timeouts.connectMs, timeouts.readMs, timeouts.totalMs, retry.attemptTimeoutMs ?? Infinity) < NO_LIMIT_MS
+  );
 }
 
 exports.NO_LIMIT_MS = NO_LIMIT_MS;

@@ -106,11 +106,13 @@ public final class Harness {
         }
       }
     };
-    var logger = (Logger) LoggerFactory.getLogger(Call.class);
-    appender.setContext(logger.getLoggerContext());
     appender.start();
-    logger.setLevel(Level.WARN);
-    logger.addAppender(appender);
+    for (Class<?> source : List.of(Call.class, ProcessedEvents.class)) {
+      var logger = (Logger) LoggerFactory.getLogger(source);
+      appender.setContext(logger.getLoggerContext());
+      logger.setLevel(Level.WARN);
+      logger.addAppender(appender);
+    }
   }
 
   private static void print(Object response) {
@@ -341,6 +343,7 @@ public final class Harness {
   }
 
   private Object process(JsonNode command) throws SQLException {
+    CALLER.set(this);
     if (database == null) {
       database = new SingleConnectionDataSource(JDBC_URL, true);
     }
