@@ -38,6 +38,7 @@ from registry.services.monitoring import (
     scenario_results,
     synthetic_runs,
 )
+from registry.services.monitoring.disruptions import announcing
 from registry.services.monitoring.observations import comparing, past, reading
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
@@ -218,6 +219,7 @@ recheck = define(
 )
 remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
 announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
+announce_disruptions = define("announce_disruptions", announcing.announce)
 survey = define("survey", surveys.run)
 take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
 sample_health = define("sample_health", sampling.sample)

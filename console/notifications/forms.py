@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 from django import forms
 
 from registry.models import Team, Webhook
+from registry.services.audit.chat_messages import DISRUPTIONS
 from registry.services.audit.webhook_queue import KINDS, REDRIVE_REPORTS
 
 
@@ -22,6 +23,7 @@ GROUPS = {
         "Releases and rollbacks",
         ("release.published", "release.promoted", "release.rolled_back", "release.schedule_refused", "rollout.started"),
     ),
+    "disruptions": EventGroup("Broken contracts and new dead letters", DISRUPTIONS),
     "incidents": EventGroup(
         "Overrides and synthetic checks", ("override.begun", "override.ended", "check.failed", "check.recovered")
     ),

@@ -45,6 +45,7 @@ from .live.schedules import ScheduledRelease
 from .live_periods import LivePeriod
 from .marks import DatabaseMark
 from .monitoring.alerts import Alert
+from .monitoring.disruptions import Disruption, DisruptionWatch
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.observations import Measurement, Observation

@@ -65,6 +65,7 @@ _NOTICE = f"""person_id = {{person}} AND CASE
     WHEN starts_with(url, '/change-sets/') THEN split_part(url, '/', 3) IN (SELECT id::text FROM ({_CHANGE_SETS}) own)
     WHEN starts_with(url, '/dead-letters/redrives/') THEN split_part(url, '/', 4) IN (
         SELECT id::text FROM public.registry_redrivejob WHERE source_id IN (SELECT id {_SOURCES}))
+    WHEN url ~ '^/dead-letters/[0-9]+/' THEN split_part(url, '/', 3) IN (SELECT id::text {_SOURCES})
     ELSE true END"""
 
 CONDITIONS = {
@@ -111,6 +112,8 @@ CONDITIONS = {
     "registry_changeset": f"id IN ({_CHANGE_SETS})",
     "registry_changesetrun": f"change_set_id IN ({_CHANGE_SETS})",
     "registry_announceddeprecation": "false",
+    "registry_disruption": "false",
+    "registry_disruptionwatch": "false",
     "registry_savedview": "owner_id = {person}",
     "registry_listpreference": "person_id = {person}",
     "registry_notice": _NOTICE,

@@ -13,6 +13,7 @@ from registry.services.audit import event_names
 from registry.support.page_paths import build_path
 
 MAX_NOTE_LENGTH = 400
+DISRUPTIONS = ("contract.broken", "contract.recovered", "source.letters_arrived")
 PAGES = {
     **dict.fromkeys(("revision", "review", "thread"), ("review", "View review")),
     **dict.fromkeys(("release", "rollout", "override"), ("live", "View live settings")),
@@ -78,6 +79,8 @@ def build_message(event: Event, integration: Integration | None) -> Message:
         lines.append(f"From {event.details['source']} to {topics}")
         if summary := event.details.get("summary"):
             lines.append(summary)
+    if event.kind in DISRUPTIONS and "summary" in event.details:
+        lines.append(event.details["summary"])
     note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")
     # Notes on dead letters can quote messages, which not everyone in a channel may read.
     if note and not event.kind.startswith("letter."):
@@ -91,6 +94,8 @@ def _choose_link(event: Event, integration: Integration | None) -> tuple[str, st
         ".deleted"
     ):
         return "View redrive" if match[1] == "redrive" else "View message", build_path(match[1], match[2])
+    if event.kind in DISRUPTIONS and (match := re.search(r"/source/(\d+)$", event.subject)):
+        return "View dead letters", build_path("source", match[1])
     if integration is None:
         return "Open the registry", "/"
     page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))

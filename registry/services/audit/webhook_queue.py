@@ -55,6 +55,7 @@ KINDS: dict[str, str] = {
         "scenario.reported",
         "check.failed",
         "check.recovered",
+        *chat_messages.DISRUPTIONS,
         "redrive.requested",
         "redrive.approved",
         "redrive.paused",
@@ -99,7 +100,7 @@ def queue_deliveries(event: Event, integration: Integration | None) -> None:
     webhooks = list(Webhook.objects.filter(is_active=True, kinds__contains=[event.kind]))
     if any(webhook.team for webhook in webhooks):
         teams = _find_teams(integration)
-        if event.kind in REDRIVE_REPORTS and integration is None:
+        if event.kind in (*REDRIVE_REPORTS, *chat_messages.DISRUPTIONS) and integration is None:
             teams = {event.subject.split("/")[1]}
         elif chat_messages.asks_for_approval(event) and integration is None:
             teams = {event.subject.split("/")[1]}

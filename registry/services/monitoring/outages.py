@@ -174,20 +174,25 @@ def _read_timeouts_ms(settings: dict[str, Any]) -> dict[str, int]:
     return {name: timeouts[name] for name in ("read", "attempt", "total", "connect") if timeouts.get(name)}
 
 
-def list_unhealthy_callers() -> list[Caller]:
-    """Return the contracts whose calls fail, or of which that isn't known, those of critical integrations first."""
+def list_suspect_ids(*, limit: int | None) -> list[int]:
+    """Return the integrations whose readings may be failing or unknown."""
     suspects = sql.select(
         _SUSPECTS,
         starts_at=find_window_start(),
         reported_since=timezone.now() - SILENT_AFTER,
         failures=MIN_EVIDENCE,
         share=FAILING_SHARE,
-        limit=widen(MAX_INTEGRATIONS) + 1,
+        limit=limit,
     )
-    suspects = shorten(suspects, MAX_INTEGRATIONS, "failing integrations")
+    return [row.integration_id for row in suspects]
+
+
+def list_unhealthy_callers() -> list[Caller]:
+    """Return the contracts whose calls fail, or of which that isn't known, those of critical integrations first."""
+    suspects = shorten(list_suspect_ids(limit=widen(MAX_INTEGRATIONS) + 1), MAX_INTEGRATIONS, "failing integrations")
     if not suspects:
         return []
-    integrations = Integration.objects.filter(pk__in=[row.integration_id for row in suspects])
+    integrations = Integration.objects.filter(pk__in=suspects)
     integrations = integrations.only("slug", "name", "state", "in_force").order_by("-criticality_rank", "name")
     unhealthy: list[tuple[Integration, Reading]] = []
     for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):

@@ -1,0 +1,1 @@
+"""Tells the owners when something breaks in production, and when it has recovered."""

@@ -1,0 +1,72 @@
+"""Contracts that *Problems* lists as broken."""
+
+from collections.abc import Collection, Iterator
+
+from registry.models import DisruptionWatch, Environment, Integration
+from registry.models.monitoring.health import Health, select_health
+from registry.services.monitoring import outages
+from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.support.page_paths import build_path
+from registry.telemetry.current import Doubt, Reading, is_failing_share
+
+
+def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
+    for caller in outages.load_callers(_load_readings(keys)):
+        integration, environment, reading = caller.integration, caller.environment, caller.reading
+        problem = f"{reading.sentence}." if reading.is_known else reading.reason
+        if reading.open_breakers:
+            problem += " The breaker is open."
+        yield Sign(
+            key=f"{integration.pk}/{environment.pk}/{reading.contract}",
+            state=_judge(reading),
+            observed_at=reading.ends_at,
+            environment=environment,
+            group=f"system/{caller.provider.slug}",
+            group_name=caller.provider.name,
+            name=f"{integration.name}, {reading.contract}",
+            problem=problem,
+            page=build_path("integration", integration.slug),
+            integration=integration,
+            system_slugs=(caller.consumer.slug, caller.provider.slug),
+            event_subject=f"integration/{integration.slug}/{environment.slug}",
+            event_data={"contract": reading.contract, "provider": caller.provider.slug},
+        )
+
+
+def _load_readings(keys: Collection[str]) -> list[tuple[Integration, Reading]]:
+    readings = {}
+    for key in keys:
+        integration_key, environment_key, contract = key.split("/", 2)
+        missing = Reading(environment_id=int(environment_key), contract=contract, doubt=Doubt.UNREAD)
+        readings[int(integration_key), missing.environment_id, contract] = missing
+    integration_ids = {place[0] for place in readings}.union(outages.list_suspect_ids(limit=None))
+    in_use = Integration.objects.exclude(state=Integration.State.RETIRED).only("slug", "name")
+    integrations = in_use.annotate(health=select_health()["health"]).in_bulk(integration_ids)
+    for integration in integrations.values():
+        for reading in Health.parse(vars(integration)["health"]).readings:
+            place = integration.pk, reading.environment_id, reading.contract
+            if reading.is_broken or place in readings:
+                readings[place] = reading
+    production_ids = set(Environment.objects.filter(is_production=True).values_list("pk", flat=True))
+    return [
+        (integrations[integration_id], reading)
+        for (integration_id, environment_id, _), reading in readings.items()
+        if integration_id in integrations and environment_id in production_ids
+    ]
+
+
+def _judge(reading: Reading) -> State:
+    if reading.is_broken:
+        return State.FAILING
+    if reading.doubt:
+        return State.UNCLEAR
+    if not reading.calls:
+        return State.IDLE
+    if is_failing_share(reading.failed, reading.calls) and not reading.has_recovered:
+        return State.UNCLEAR
+    return State.CALM
+
+
+KIND = Kind(
+    name="calls", read=read_signs, title="Broken", failure_kind="contract.broken", recovery_kind="contract.recovered"
+)

@@ -1,0 +1,58 @@
+"""How a disruption goes from its first failure to its recovery. Nothing here reads the database or the clock."""
+
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+
+from registry.models import Disruption, Person
+from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+
+CALM_MINUTES = 15
+DORMANT_AFTER = timedelta(hours=1)
+JOINS_WITHIN = timedelta(hours=6)
+"""A contract that stays broken must not hide its provider's next outage."""
+
+
+@dataclass(eq=False, slots=True)
+class Course:
+    """A stored disruption with its newest sign."""
+
+    kind: Kind
+    sign: Sign
+    row: Disruption
+    event_kind: str = ""
+    """Set if it has just begun or recovered."""
+    is_news: bool = False
+    owners: set[Person] = field(default_factory=set)
+    """Only loaded when there is something to tell."""
+
+    def advance(self, now: datetime) -> None:
+        row, sign = self.row, self.sign
+        if sign.state is State.FAILING:
+            if row.pk and row.is_backlog and self.is_settled(now):
+                row.is_backlog, self.event_kind = False, self.kind.failure_kind
+            elif row.pk is None or row.has_recovered:
+                self.event_kind = self.kind.failure_kind
+            self.is_news = not row.is_backlog and (row.pk is None or self.is_settled(now))
+            row.failed_at, row.calm_since, row.has_recovered = now, None, False
+        elif sign.state is State.UNCLEAR:
+            row.calm_since = None
+        elif sign.state is State.CALM and sign.observed_at and not row.has_recovered:
+            row.calm_since = row.calm_since or now
+            # The time of the data counts, because the last good reading stays for a while after its source is gone.
+            if sign.observed_at >= row.calm_since + timedelta(minutes=CALM_MINUTES):
+                row.has_recovered = True
+                self.event_kind = self.kind.recovery_kind
+
+    def is_settled(self, now: datetime) -> bool:
+        """A consumer that has fallen silent doesn't keep the outage open for ever."""
+        return self.row.has_recovered or self.row.failed_at < now - DORMANT_AFTER
+
+    def can_be_joined(self, now: datetime) -> bool:
+        is_recent = self.row.outage_started_at > now - JOINS_WITHIN
+        return is_recent and not self.row.is_backlog and not self.is_settled(now)
+
+    def is_over(self, now: datetime) -> bool:
+        if self.row.has_recovered:
+            return not self.row.notified_ids
+        is_recovering = self.sign.state is State.CALM and bool(self.kind.recovery_kind)
+        return not is_recovering and self.row.failed_at < now - self.kind.forgotten_after

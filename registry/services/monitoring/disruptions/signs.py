@@ -1,0 +1,55 @@
+"""What each kind of disruption provides. A new kind is a module with a `Kind`, listed in `announcing.KINDS`."""
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+from enum import Enum, auto
+
+from registry.models import DisruptionWatch, Environment, Integration
+
+
+class State(Enum):
+    FAILING = auto()
+    CALM = auto()
+    IDLE = auto()
+    """It is watched, but nothing happened that could have failed."""
+    UNCLEAR = auto()
+    """Its data is missing, or has too many failures to be calm."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Sign:
+    """What the stored data says about one contract, check or queue."""
+
+    key: str
+    state: State
+    observed_at: datetime | None
+    environment: Environment
+    group: str
+    """Signs of one group in one environment share a message, also if their kinds differ."""
+    group_name: str
+    name: str
+    problem: str
+    """A sentence for everyone who may see the record. It never quotes a message or a response."""
+    page: str
+    integration: Integration | None
+    system_slugs: tuple[str, ...] = ()
+    """The parties whose teams own it. Without any, all parties of the integration do."""
+    team_slug: str = ""
+    """The owner if there is no integration."""
+    event_subject: str = ""
+    event_data: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Kind:
+    name: str
+    read: Callable[[Collection[str], DisruptionWatch], Iterable[Sign]]
+    """Returns the signs of what fails and of these keys, with a fixed number of queries. It leaves out what is gone."""
+    title: str
+    failure_kind: str
+    recovery_kind: str = ""
+    """The kinds of its notifications and events. Without this one, its end isn't told."""
+    records_events: bool = True
+    forgotten_after: timedelta = timedelta(days=1)
+    """Without a failure for this long, the next one is news even if no recovery was seen."""
