@@ -1,4 +1,4 @@
-"""Files for Prometheus, Alertmanager, Grafana and SLO tools, written from the design records in force."""
+"""Files for Prometheus, Alertmanager, Grafana and SLO tools, written from the served design records."""
 
 from dataclasses import replace
 from functools import partial
@@ -30,7 +30,8 @@ SHARED_SLACK = OpenApiParameter(
 ENVIRONMENT = OpenApiParameter(
     "environment",
     str,
-    description="For rules: the environment whose Prometheus loads them, if each has its own. Default: production.",
+    description="For rules: the environment whose Prometheus loads them, if each has its own. For `openslo`: the "
+    "environment whose calls count. Default: production.",
 )
 
 
@@ -71,12 +72,13 @@ class MonitoringFileEndpoint(Endpoint):
             valid = ", ".join(option.name for option in monitoring.RENDERINGS)
             raise ApiError("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
         environment = _parse_environment(request)
-        fingerprint = designs.compute_fingerprint(slug, environment)
+        with_retired = rendering.has_routes and not slug
+        fingerprint = designs.compute_fingerprint(slug, environment, with_retired=with_retired)
         if slug and not fingerprint:
             raise Http404
         has_shared_slack = _parse_shared_slack(request)
         ignored_params.note(request, "format")
-        if not name.startswith("alertmanager"):
+        if not rendering.has_routes:
             ignored_params.note(request, SHARED_SLACK.name)
         variant = "" if has_shared_slack else "-own-slack"
         etag = f'"{fingerprint or "none"}-{name}{variant}"'
@@ -86,7 +88,7 @@ class MonitoringFileEndpoint(Endpoint):
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
         subjects = (
             replace(subject, has_shared_slack_secret=has_shared_slack)
-            for subject in designs.iter_subjects(slug, environment)
+            for subject in designs.iter_subjects(slug, environment, with_retired=with_retired)
         )
         pieces = (piece.encode() for piece in rendering.write(subjects))
         return HttpResponse(pieces, content_type=f"{rendering.media_type}; charset=utf-8", headers=headers)
@@ -97,7 +99,7 @@ class IntegrationMonitoringFile(MonitoringFileEndpoint):
 
     @described_file(operation_id="get_monitoring_file")
     def get(self, request: Request, slug: str, rendering: str) -> HttpResponse:
-        """Get a file for a monitoring tool, written from the version in force.
+        """Get a file for a monitoring tool, written from the version that each environment serves.
 
         `rendering` is `prometheus-rules`, `prometheus-rule-tests`, `prometheus-rule-resources`, `alertmanager`,
         `alertmanager-routes`, `alertmanager-config-resources`, `openslo` or `grafana`.

@@ -69,12 +69,14 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if environment and not environment.is_production:
         readings += Health.load(integration, environment).readings
     health = Health([reading for reading in readings if environment and reading.environment_id == environment.pk])
-    charts = history_charts.build_context(request, integration, environment, record, health) if environment else {}
+    approved_record = _get_live_record(integration, environment) or record
+    charts = (
+        history_charts.build_context(request, integration, environment, approved_record, health) if environment else {}
+    )
     if is_update and request.GET["charts"] != charts.get("chart_names", ""):
         return HttpResponseClientRefresh()
     has_sources = vars(integration)["has_sources"]
     letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
-    approved_record = _get_live_record(integration, environment) or record
     live_record = _apply_override(approved_record, integration, environment)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},

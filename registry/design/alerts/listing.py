@@ -25,6 +25,7 @@ BURN_RATES = (
 """How many times faster than allowed the budget is used, in which two windows, and the severity (Site Reliability
 Workbook, chapter 5).
 """
+LONG_WINDOWS = {short: long for _, long, short, _ in BURN_RATES}
 MAX_BUDGET_DELAY_S = 300
 """Alerts of the error budget wait as long as that of an open breaker, but no longer than this."""
 SLOW_BURN_DELAYS_S = {"6h": 300, "3d": 900}
@@ -61,6 +62,20 @@ class Alert:
     """The period of its value, if that is a share of failed calls."""
 
     @property
+    def key(self) -> str:
+        """The name by which a route lists it. The alerts of several breakers share one."""
+        return f"{BUDGET}_{LONG_WINDOWS[self.window]}" if self.is_about_budget else self.metric
+
+    @property
+    def is_about_budget(self) -> bool:
+        return self.metric == BUDGET and self.signal is not CUSTOM
+
+    def applies_in(self, environment: str) -> bool:
+        if ("environment", environment) in self.excluded:
+            return False
+        return dict(self.scope).get("environment", environment) == environment
+
+    @property
     def is_about_failures(self) -> bool:
         """Whether its value is the percentage of calls that failed."""
         return self.signal is SIGNALS["error_rate"] and self.condition == "above"
@@ -74,6 +89,14 @@ class Alert:
     def title(self) -> str:
         """The meaning with a capital letter, unless it begins with the name of a metric."""
         return self.meaning if self.signal is CUSTOM else f"{self.meaning[0].upper()}{self.meaning[1:]}"
+
+    @property
+    def label(self) -> str:
+        """The title for pages. For the error budget, it gives the share of calls instead of a factor."""
+        if not self.is_about_budget:
+            return self.title
+        period = {"5m": "1 hour", "30m": "6 hours", "6h": "3 days"}[self.window]
+        return f"Error budget: more than {format_decimal(100 * self.threshold)} % of calls fail in {period}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,13 +1,17 @@
 """Who is notified of which alert. The condition of a route is free text: its words name metrics."""
 
+import hashlib
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from typing import Protocol
 
+from ..quantities.plurals import join_words
 from ..record import DesignRecord
-from .listing import Alert, Omission, list_alerts
+from .listing import Alert, Omission, format_decimal, list_alerts
 from .signals import CUSTOM, SIGNALS
 
+CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "e-mail", "webhook": "webhook"}
 SEVERITIES = ("critical", "high", "medium", "low")
 STOP_WORDS = frozenset({
     "integration", "total", "count", "ms", "seconds", "minutes", "hours", "days", "percent", "rate", "ratio", "bytes",
@@ -18,6 +22,11 @@ UNMISTAKABLE_KINDS = ("dlq_depth", "consumer_lag", "latency_p99_ms")
 _WORD = re.compile(r"[^\W_]+")
 
 
+class AnyEnvironment(Protocol):
+    @property
+    def is_production(self) -> bool: ...
+
+
 @dataclass(frozen=True, slots=True)
 class Route:
     """Where alerts of an integration are sent."""
@@ -26,6 +35,11 @@ class Route:
     target: str
     escalation: str
     alerts: tuple[Alert, ...]
+
+    @property
+    def receiver(self) -> str:
+        """The name of its receiver in Alertmanager."""
+        return f"{self.channel}: {self.target}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +54,29 @@ class Plan:
 
     def find_routes(self, alert: Alert) -> Iterator[Route]:
         return (route for route in self.routes if alert in route.alerts)
+
+    def list_receivers(self, alert: Alert, *, can_page: bool = True) -> list[str]:
+        return sorted({route.receiver for route in self.find_routes(alert) if can_page or route.channel != "pagerduty"})
+
+    def hash_alert(self, alert: Alert) -> str:
+        """Return a short hash of when the alert fires and who gets it. It is the same in each version that has both."""
+        condition = (alert.key, alert.is_histogram, alert.condition, format_decimal(alert.threshold), alert.for_seconds)
+        traits = (condition, alert.severity, alert.scope, alert.excluded, self.list_receivers(alert))
+        return hashlib.sha256(ascii(traits).encode()).hexdigest()[:8]
+
+
+def can_page_in(environment: AnyEnvironment, environments: Iterable[AnyEnvironment]) -> bool:
+    """PagerDuty only hears of production, unless no environment is marked as such."""
+    return environment.is_production or not any(other.is_production for other in environments)
+
+
+def format_receivers(receivers: Iterable[str]) -> str:
+    """Return names of Alertmanager's receivers as people read them, such as "PagerDuty checkout", or "nobody"."""
+    names = []
+    for receiver in receivers:
+        channel, _, target = receiver.partition(": ")
+        names.append(f"{CHANNELS[channel]} {target}" if target and channel in CHANNELS else receiver)
+    return join_words(names) if names else "nobody"
 
 
 def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -> Plan:

@@ -26,6 +26,10 @@ class Rendering:
     write: Callable[[Iterable[Subject]], Iterator[str]]
     """Yield the file in pieces, for any number of integrations."""
 
+    @property
+    def has_routes(self) -> bool:
+        return self.name.startswith("alertmanager")
+
 
 RENDERINGS = (
     Rendering("prometheus-rules", "Prometheus rules", "Metrics and alerts. Add the file to rule_files.",

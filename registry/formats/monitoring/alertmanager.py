@@ -9,10 +9,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from registry.design.alerts.listing import ALL_ALERTS, Alert
-from registry.design.alerts.routes import Plan, Route
+from registry.design.alerts.routes import Plan, Route, can_page_in
 
 from .outages import is_about_outage
-from .subject import MonitoredEnvironment, Subject, build_plan
+from .subject import Subject
+from .variants import Variant, list_variants, select_variants
 from .writing import dump_yaml, escape_template, format_comment
 
 SECRETS = "/etc/alertmanager/secrets"
@@ -75,7 +76,7 @@ class SharedOutages:
             return
         grouped = {child["receiver"]: child for child in child_routes if "group_by" in child}
         for route, alerts in _group_by_receiver(plan):
-            receiver = _name_receiver(route)
+            receiver = route.receiver
             if covered := {(alert.metric, alert.severity) for alert in alerts if is_about_outage(alert)}:
                 others = {(alert.metric, alert.severity) for alert in plan.alerts} - covered
                 member = _OutageRoute(subject.slug, grouped[receiver], child_routes, covered, others)
@@ -107,25 +108,41 @@ def match_own_alerts(subject: Subject) -> list[str]:
     return OWN_ALERTS
 
 
+def match_integration(subject: Subject) -> list[str]:
+    return [f'integration="{subject.slug}"', *match_own_alerts(subject)]
+
+
 def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool = True) -> Configuration:
     receivers: dict[str, dict[str, Any]] = {UNROUTED: {"name": UNROUTED}}
     routes: list[dict[str, Any]] = []
     comments: list[str] = []
     shared_outages = SharedOutages()
+    exceptions: list[dict[str, Any]] = []
     for subject in subjects:
-        alert_plan = build_plan(subject)
+        variants = list_variants(subject)
         has_shared_secret = with_shared_slack and subject.has_shared_slack_secret
-        comments += (format_comment(f"{subject.slug}: {left_out}") for left_out in alert_plan.unrouted)
-        for route in alert_plan.routes:
-            receivers[_name_receiver(route)] = _build_receiver(route, subject, has_shared_secret=has_shared_secret)
-        if child_routes := list(_list_routes(alert_plan, subject.environments)):
-            routes.append(
-                {"matchers": [f'integration="{subject.slug}"', *match_own_alerts(subject)], "routes": child_routes}
-            )
-            shared_outages.add(subject, alert_plan, child_routes)
+        for variant in variants:
+            comments += (format_comment(f"{subject.slug}: {left_out}") for left_out in variant.plan.unrouted)
+            for route in variant.plan.routes:
+                receivers[route.receiver] = _build_receiver(route, subject, has_shared_secret=has_shared_secret)
+        main = variants[0]
+        if child_routes := list(_list_routes(main)):
+            routes.append({"matchers": match_integration(subject), "routes": child_routes})
+            shared_outages.add(main.subject, main.plan, child_routes)
+        exceptions += _list_exceptions(subject, variants)
     shared_routes = list(shared_outages.merge())
-    routes = [*shared_routes, *(route for route in routes if route["routes"])]
+    routes = [*exceptions, *shared_routes, *(route for route in routes if route["routes"])]
     return Configuration(comments, routes, [receivers[name] for name in sorted(receivers)])
+
+
+def _list_exceptions(subject: Subject, variants: list[Variant]) -> Iterator[dict[str, Any]]:
+    """Yield the routes that take the alerts of a rollout, or of an environment, before production's routes get them."""
+    for variant in reversed(variants[1:]):
+        fallback = select_variants(variants, variant.environment)[0] if variant.is_rolled_out else variants[0]
+        child_routes = list(_list_routes(variant))
+        if child_routes != list(_list_routes(fallback)):
+            matchers = [f'{label}="{text}"' for label, text in variant.labels.items()]
+            yield {"matchers": [*match_integration(subject), *matchers], "receiver": UNROUTED, "routes": child_routes}
 
 
 def render_alertmanager(subjects: Iterable[Subject]) -> Iterator[str]:
@@ -166,45 +183,40 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
 
 def _group_by_receiver(alert_plan: Plan) -> Iterator[tuple[Route, tuple[Alert, ...]]]:
     """Yield each receiver once, with all its alerts, so that nobody gets the same notification twice."""
-    for name in dict.fromkeys(map(_name_receiver, alert_plan.routes)):
-        routes = [route for route in alert_plan.routes if _name_receiver(route) == name]
+    for name in dict.fromkeys(route.receiver for route in alert_plan.routes):
+        routes = [route for route in alert_plan.routes if route.receiver == name]
         covered = tuple(alert for alert in alert_plan.alerts if any(alert in route.alerts for route in routes))
         if covered:
             yield routes[0], covered
 
 
-def _list_routes(plan: Plan, environments: Sequence[MonitoredEnvironment]) -> Iterator[dict[str, Any]]:
+def _list_routes(variant: Variant) -> Iterator[dict[str, Any]]:
     """Yield the routes of an integration. The alerts of an outage are one group, which is one incident in PagerDuty."""
-    for route, alerts in _group_by_receiver(plan):
+    for route, alerts in _group_by_receiver(variant.plan):
         outage = [alert for alert in alerts if is_about_outage(alert)]
         if outage:
-            yield _build_route(route, outage, environments) | {"group_by": ["integration", "environment"]}
+            yield _build_route(route, outage, variant) | {"group_by": ["integration", "environment"]}
         others = [alert for alert in alerts if not is_about_outage(alert)]
         # Alerts of the error budget share their metric, so one route for all the others could also match an urgent one.
         for severity in dict.fromkeys(alert.severity for alert in others):
-            yield _build_route(route, [alert for alert in others if alert.severity == severity], environments)
+            yield _build_route(route, [alert for alert in others if alert.severity == severity], variant)
 
 
-def _build_route(
-    route: Route, covered: Sequence[Alert], environments: Sequence[MonitoredEnvironment]
-) -> dict[str, Any]:
+def _build_route(route: Route, covered: Sequence[Alert], variant: Variant) -> dict[str, Any]:
     matchers = [
         _match_one_of("metric", (alert.metric for alert in covered)),
         _match_one_of("severity", (alert.severity for alert in covered)),
     ]
-    non_production = [environment.slug for environment in environments if not environment.is_production]
-    if route.channel == "pagerduty" and non_production and len(non_production) < len(environments):
+    environments = variant.subject.environments
+    non_production = [environment.slug for environment in environments if not can_page_in(environment, environments)]
+    if route.channel == "pagerduty" and non_production:
         matchers.append(f'environment!~"{"|".join(map(re.escape, sorted(non_production)))}"'.replace("\\", "\\\\"))
-    return {"matchers": matchers, "receiver": _name_receiver(route), "continue": True}
+    return {"matchers": matchers, "receiver": route.receiver, "continue": True}
 
 
 def _match_one_of(label: str, values: Iterable[str]) -> str:
     """Return a matcher. The values need no escaping."""
     return f'{label}=~"{"|".join(sorted(set(values)))}"'
-
-
-def _name_receiver(route: Route) -> str:
-    return f"{route.channel}: {route.target}"
 
 
 def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) -> dict[str, Any]:
@@ -221,7 +233,7 @@ def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) 
     else:
         configs = [{"url_file": _get_secret_path(route)}]
     return {
-        "name": _name_receiver(route),
+        "name": route.receiver,
         f"{route.channel}_configs": [config | {"send_resolved": True} for config in configs],
     }
 

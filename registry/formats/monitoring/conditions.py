@@ -1,6 +1,6 @@
 """The condition of each alert in PromQL."""
 
-from registry.design.alerts.listing import BUDGET, BURN_RATES, Alert, format_decimal
+from registry.design.alerts.listing import BUDGET, LONG_WINDOWS, Alert, format_decimal
 from registry.design.alerts.signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
 
 from . import observed_rules
@@ -9,7 +9,6 @@ from .recorded_metrics import RECENT_FAILURES, name_ratio_metric
 from .subject import Subject, match_none_of
 
 SIGNS = {"above": ">", "below": "<", "equals": "=="}
-LONG_WINDOWS = {short: long for _, long, short, _ in BURN_RATES}
 MIN_FAILURES = 5
 MIN_TIMED_CALLS = 20
 
@@ -53,7 +52,7 @@ def _build_value_expression(subject: Subject, alert: Alert) -> str:
 
 def _build_comparison(subject: Subject, alert: Alert) -> str:
     comparison = f"{SIGNS[alert.condition]} {format_decimal(alert.threshold)}"
-    if alert.metric != BUDGET:
+    if not alert.is_about_budget:
         return f"{_build_value_expression(subject, alert)} {comparison}"
     windows = (alert.window, LONG_WINDOWS[alert.window])
     conditions = (f"{name_ratio_metric(window)}{subject.selector} {comparison}" for window in windows)

@@ -80,7 +80,8 @@ def _build_row(index: int, subject: Subject) -> dict[str, Any]:
 
 def _build_panels(subject: Subject, first_id: int, top: int) -> Iterator[dict[str, Any]]:
     selector = f'{{integration="{subject.slug}", environment=~"$environment"}}'
-    limits = {alert.signal.alert: alert for alert in build_plan(subject).alerts if alert.metric != BUDGET}
+    plan = build_plan(subject.as_served_in(subject.requested_environment or subject.production))
+    limits = {alert.signal.alert: alert for alert in plan.alerts if alert.metric != BUDGET}
     by = "by (environment, contract)"
     buckets = f"sum by (environment, contract, le) (rate(registry_integration_latency_ms_bucket{selector}[5m]))"
     label = "{{environment}} {{contract}}"

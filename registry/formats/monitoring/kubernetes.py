@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .alertmanager import GROUP_BY, SECRETS, UNROUTED, build_configuration, match_own_alerts
+from .alertmanager import GROUP_BY, SECRETS, UNROUTED, build_configuration, match_integration
 from .prometheus_rules import render_group
 from .subject import Subject
 from .writing import dump_yaml
@@ -37,11 +37,11 @@ def render_alertmanager_config(subjects: Iterable[Subject]) -> Iterator[str]:
     for subject in subjects:
         configuration = build_configuration([subject], with_shared_slack=False)
         yield from configuration.comments
-        route = (
-            configuration.routes[0]
-            if configuration.routes
-            else {"matchers": [f'integration="{subject.slug}"', *match_own_alerts(subject)]}
-        )
+        route: dict[str, Any] = {"matchers": match_integration(subject)}
+        # A resource has one route, so those of single environments become its first children.
+        for child in configuration.routes:
+            children = child["routes"] if child["matchers"] == route["matchers"] else [child]
+            route.setdefault("routes", []).extend(children)
         root = route | {"receiver": UNROUTED, "group_by": GROUP_BY}
         spec = _convert({"route": root, "receivers": configuration.receivers})
         yield "---\n" + dump_yaml(_build_head("v1alpha1", "AlertmanagerConfig", subject) | {"spec": spec})

@@ -18,7 +18,7 @@ MAX_NAME = 63
 
 def render_openslo(subjects: Iterable[Subject]) -> Iterator[str]:
     """Yield the file in pieces: a service for each integration, and an objective for each of its service levels."""
-    for subject in subjects:
+    for subject in map(_limit_to_environment, subjects):
         objectives = [*_build_call_objectives(subject), *_build_latency_objectives(subject)]
         if not objectives:
             yield format_comment(
@@ -28,6 +28,11 @@ def render_openslo(subjects: Iterable[Subject]) -> Iterator[str]:
         for document in (_build_document(subject, "Service", "", subject.name, service), *objectives):
             yield "---\n"
             yield dump_yaml(document)
+
+
+def _limit_to_environment(subject: Subject) -> Subject:
+    environment = subject.requested_environment or subject.production
+    return subject.as_served_in(environment).limit_to(environment) if environment else subject
 
 
 def _build_document(subject: Subject, kind: str, suffix: str, title: str, spec: dict[str, Any]) -> dict[str, Any]:

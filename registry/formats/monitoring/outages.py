@@ -60,11 +60,7 @@ def _can_replace(plan: Plan, replacement: Alert, alert: Alert) -> bool:
     """Return whether the replacement is at least as severe, and reaches everyone whom the alert would reach."""
     if SEVERITIES.index(replacement.severity) > SEVERITIES.index(alert.severity):
         return False
-    return _find_receivers(plan, replacement) >= _find_receivers(plan, alert)
-
-
-def _find_receivers(plan: Plan, alert: Alert) -> set[tuple[str, str]]:
-    return {(route.channel, route.target) for route in plan.find_routes(alert)}
+    return set(plan.list_receivers(replacement)) >= set(plan.list_receivers(alert))
 
 
 def _select_firing(subject: Subject, names: list[str]) -> str:

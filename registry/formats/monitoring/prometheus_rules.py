@@ -1,6 +1,8 @@
 """Recording and alerting rules for Prometheus, in one group per integration."""
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from typing import Any
 
 from registry.design.alerts.listing import BUDGET, Alert
 from registry.design.alerts.routes import Plan
@@ -9,7 +11,8 @@ from registry.design.alerts.signals import SIGNALS
 from .observed_rules import describe_sources, list_observed_rules
 from .outages import build_expression
 from .recorded_metrics import RECENT_FAILURES, build_recent_failures, list_error_ratios, list_recorded_metrics
-from .subject import Subject, build_plan
+from .subject import Subject
+from .variants import Variant, list_variants
 from .writing import dump_yaml, escape_template, format_comment
 
 PERCENT = '{{ $value | printf "%.3g" }}'
@@ -28,39 +31,46 @@ def render_prometheus_rules(subjects: Iterable[Subject]) -> Iterator[str]:
 
 
 def render_group(subject: Subject) -> Iterator[str]:
-    alert_plan = build_plan(subject)
-    yield format_comment(f"{subject.name}, version {subject.version}", "  ")
-    yield from (format_comment(str(omission), "  ") for omission in alert_plan.left_out)
-    # Prometheus requires different labels for rules of the same name.
-    added = {"labels": {"integration": subject.slug}}
-    computed = [*list_recorded_metrics(subject), *list_error_ratios(subject)]
-    if any(alert.is_about_failures for alert in alert_plan.alerts):
-        computed.append((RECENT_FAILURES, build_recent_failures(subject)))
-    rules = list(list_observed_rules(subject))
-    rules += [{"record": name, "expr": expression, **added} for name, expression in computed]
+    variants = list_variants(subject)
+    for variant in variants:
+        place = f" in {variant.environment}" if variant.environment else ""
+        yield format_comment(f"{subject.name}, version {variant.subject.version}{place}", "  ")
+        yield from (format_comment(str(omission), "  ") for omission in variant.plan.left_out)
     if sources := describe_sources(subject):
         yield format_comment(f"Calls come from: {sources}. Only an SDK reports circuit breakers.", "  ")
-    yield f'  - name: "{subject.slug}"\n'
-    if not rules and not alert_plan.alerts:
-        yield "    rules: []\n"
-        return
-    yield "    rules:\n"
-    if rules:
-        yield dump_yaml(rules, "      ")
-    for alert in alert_plan.alerts:
-        for_clause = {"for": f"{alert.for_seconds}s"} if alert.for_seconds else {}
-        alert_annotations = build_annotations(
-            subject, alert_plan, alert, environment="{{ $labels.environment }}", percent=PERCENT, escape=escape_template
-        )
-        rule = {"alert": alert.name, "expr": build_expression(subject, alert_plan, alert), **for_clause}
-        yield dump_yaml([{**rule, "labels": build_labels(subject, alert), "annotations": alert_annotations}], "      ")
+    rules = _list_recording_rules(subject, variants)
+    for variant in variants:
+        rules += (_build_alert_rule(variant, alert) for alert in variant.alerts)
+    yield f'  - name: "{subject.slug}"\n    rules:\n'
+    yield dump_yaml(rules, "      ")
 
 
-def build_labels(subject: Subject, alert: Alert) -> dict[str, str]:
-    """Return the labels that a rule adds to those of its time series, such as `environment`."""
-    added = {"integration": subject.slug, "severity": alert.severity, "team": subject.team, "metric": alert.metric}
-    added |= dict(alert.scope)
-    return {name: value for name, value in added.items() if value}
+def _list_recording_rules(subject: Subject, variants: list[Variant]) -> list[dict[str, Any]]:
+    """A metric is computed in the same way for all versions, so one rule serves all environments."""
+    records = {subject.version: subject.record} | {served.version: served.record for served in subject.served}
+    expressions: dict[str, str] = {}
+    for record in records.values():
+        version = replace(subject, record=record)
+        expressions.update(list_recorded_metrics(version))
+        expressions.update(list_error_ratios(version))
+    for variant in variants:
+        if any(alert.is_about_failures for alert in variant.alerts):
+            expressions[RECENT_FAILURES] = build_recent_failures(subject)
+    # Prometheus requires different labels for rules of the same name.
+    labels = {"integration": subject.slug}
+    rules = [{"record": name, "expr": expression, "labels": labels} for name, expression in expressions.items()]
+    return [*list_observed_rules(subject), *rules]
+
+
+def _build_alert_rule(variant: Variant, alert: Alert) -> dict[str, Any]:
+    subject, plan = variant.subject, variant.plan
+    rule: dict[str, Any] = {"alert": alert.name, "expr": build_expression(subject, plan, alert)}
+    if alert.for_seconds:
+        rule["for"] = f"{alert.for_seconds}s"
+    annotations = build_annotations(
+        subject, plan, alert, environment="{{ $labels.environment }}", percent=PERCENT, escape=escape_template
+    )
+    return rule | {"labels": variant.build_alert_labels(alert), "annotations": annotations}
 
 
 def build_annotations(

@@ -4,17 +4,16 @@ Each test has two environments, `raised` and `quiet`, and expects the alert only
 to one environment is tested there.
 """
 
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from decimal import ROUND_UP, Context, Decimal
 from typing import Any
 
 from registry.design.alerts.listing import BUDGET, Alert, format_decimal
-from registry.design.alerts.routes import Plan
 from registry.design.alerts.signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
 
-from .prometheus_rules import build_annotations, build_labels
-from .subject import Subject, build_plan
+from .prometheus_rules import build_annotations
+from .subject import Subject
+from .variants import Variant, list_variants
 from .writing import dump_yaml, format_comment
 
 RULES = "prometheus-rules.yml"
@@ -37,44 +36,51 @@ def render_rule_tests(subjects: Iterable[Subject]) -> Iterator[str]:
     yield f"evaluation_interval: {EVERY_MINUTES}m\ntests:\n"
     is_empty = True
     for subject in subjects:
-        alert_plan = build_plan(subject)
-        metrics = {(alert.name, alert.metric) for alert in alert_plan.alerts if alert.signal is not CUSTOM}
-        name_counts = Counter(name for name, _ in metrics)
-        for alert in alert_plan.alerts:
-            reason = _explain_untested(alert, name_counts)
-            if reason:
-                yield format_comment(f"No test for {alert.metric} of {subject.slug}. {reason}", "  ")
-                continue
-            is_empty = False
-            yield dump_yaml([_build_test(subject, alert_plan, alert)], "  ")
+        variants = list_variants(subject)
+        rollouts = {variant.environment for variant in variants if variant.is_rolled_out}
+        for variant in variants:
+            for alert in variant.alerts:
+                reason = _explain_untested(variant, alert, rollouts)
+                if reason:
+                    yield format_comment(f"No test for {alert.metric} of {subject.slug}. {reason}", "  ")
+                    continue
+                is_empty = False
+                yield dump_yaml([_build_test(variant, alert)], "  ")
     if is_empty:
         yield "  []\n"
 
 
-def _explain_untested(alert: Alert, name_counts: Counter[str]) -> str:
+def _explain_untested(variant: Variant, alert: Alert, rollouts: set[str]) -> str:
+    if variant.build_alert_labels(alert).get("environment") in rollouts:
+        return "The alerts of two versions apply during a rollout."
     if alert.for_seconds > MAX_DURATION_S:
         return "The alert must last longer than a day."
-    if name_counts[alert.name] > 1:
+    metrics = {other.metric for other in variant.alerts if other.name == alert.name}
+    if alert.signal is not CUSTOM and len(metrics) > 1:
         return "Several alerts depend on the same value."
     return "Durations are never below 0." if alert.is_histogram and not alert.threshold else ""
 
 
-def _build_test(subject: Subject, alert_plan: Plan, alert: Alert) -> dict[str, Any]:
+def _build_test(variant: Variant, alert: Alert) -> dict[str, Any]:
+    subject, labels = variant.subject, variant.build_alert_labels(alert)
     # Rates are known at the second evaluation.
     minutes = (-(-alert.for_seconds // (60 * EVERY_MINUTES)) + 2) * EVERY_MINUTES
     raised, quiet = _pick_example_values(alert)
     if alert.is_about_failures:
         raised = Context(prec=3, rounding=ROUND_UP).plus(raised)  # The summary has three digits.
     percent = f"{float(100 * raised if alert.metric == BUDGET else raised):.3g}"
-    firing_environment = dict(alert.scope).get("environment", "raised")
+    firing_environment = labels.get("environment", "raised")
+    examples = [(firing_environment, raised)]
+    if not variant.environment:
+        examples.append(("quiet", quiet))
     series = [
         {"series": f"{name}{{{_format_selector(series_labels)}}}", "values": values}
-        for environment, value in ((firing_environment, raised), ("quiet", quiet))
+        for environment, value in examples
         for name, series_labels, values in _list_series(subject, alert, value, environment, minutes)
     ]
-    alert_annotations = build_annotations(subject, alert_plan, alert, environment=firing_environment, percent=percent)
+    alert_annotations = build_annotations(subject, variant.plan, alert, environment=firing_environment, percent=percent)
     expected = {
-        "exp_labels": _build_series_labels(alert) | build_labels(subject, alert),
+        "exp_labels": _build_series_labels(alert) | labels,
         "exp_annotations": alert_annotations,
     }
     rule_test = {"alertname": alert.name, "eval_time": f"{minutes}m", "exp_alerts": [expected]}

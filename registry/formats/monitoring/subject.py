@@ -1,7 +1,7 @@
 """The integration that files are written for."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from registry.design.alerts.routes import Plan, plan_alerts
 from registry.design.record import DesignRecord
@@ -26,8 +26,17 @@ class ObservedCalls:
 
 
 @dataclass(frozen=True, slots=True)
+class ServedVersion:
+    environment: str
+    version: str
+    record: DesignRecord
+    is_rolled_out: bool = False
+    """Whether only some instances have it, beside the environment's other version."""
+
+
+@dataclass(frozen=True, slots=True)
 class Subject:
-    """An integration with its design record in force."""
+    """An integration with its newest approved version. `variants.py` makes copies with the served versions."""
 
     slug: str
     name: str
@@ -41,6 +50,25 @@ class Subject:
     observed: tuple[ObservedCalls, ...] = ()
     follows_0_4: bool = False
     """Whether its routes and e-mails are those of release 0.4.0."""
+    served: tuple[ServedVersion, ...] = ()
+    environment_matchers: tuple[str, ...] = ()
+    """Limit all selectors to the environments that have this version."""
+    requested_environment: str = ""
+    """The environment that a file of service levels is for. Empty for production."""
+
+    @property
+    def production(self) -> str:
+        return next((environment.slug for environment in self.environments if environment.is_production), "")
+
+    def as_served_in(self, environment: str) -> "Subject":
+        """Return it with the version that an environment serves. If that serves none, it has the approved one."""
+        for served in self.served:
+            if served.environment == environment and not served.is_rolled_out:
+                return replace(self, version=served.version, record=served.record)
+        return self
+
+    def limit_to(self, environment: str) -> "Subject":
+        return replace(self, environment_matchers=(f'environment="{environment}"',))
 
     @property
     def team(self) -> str:
@@ -60,11 +88,11 @@ class Subject:
     @property
     def service_selector(self) -> str:
         """The selector of metrics that services export. Those without the label belong to whoever lists them."""
-        return f"{{{match_service_metrics(self.slug)}}}"
+        return "{" + ", ".join([match_service_metrics(self.slug), *self.environment_matchers]) + "}"
 
     def select(self, *matchers: str) -> str:
         """Return the selector of the registry's metrics with further matchers."""
-        return "{" + ", ".join([f'integration="{self.slug}"', *matchers]) + "}"
+        return "{" + ", ".join([f'integration="{self.slug}"', *self.environment_matchers, *matchers]) + "}"
 
     def get_page_url(self, path: str = "") -> str:
         return f"{self.url}/integrations/{self.slug}/{path}"

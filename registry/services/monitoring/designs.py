@@ -1,29 +1,46 @@
-"""The design records in force, as the files for monitoring tools are written from them. Read-only."""
+"""The served design records, as the files for monitoring tools are written from them. Read-only."""
 
 import hashlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from datetime import timedelta
 from functools import cache
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
 from django.conf import settings
+from django.contrib.postgres.expressions import ArraySubquery
 from django.contrib.postgres.fields import ArrayField
-from django.db.models import Func, JSONField, TextField, Value
+from django.db.models import Exists, F, Func, JSONField, OuterRef, Q, Subquery, TextField, Value
 from django.db.models.functions import Cast
+from django.utils import timezone
 
 from registry.design import alerts
 from registry.design.record import SECTIONS, DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.formats import monitoring
 from registry.formats.monitoring import MonitoredEnvironment, Subject
-from registry.formats.monitoring.subject import ObservedCalls
-from registry.models import Compatibility, Environment, Integration, Measurement, TelemetryServer
+from registry.formats.monitoring.subject import ObservedCalls, ServedVersion
+from registry.models import (
+    Compatibility,
+    Environment,
+    Integration,
+    LivePeriod,
+    Measurement,
+    Revision,
+    Rollout,
+    TelemetryServer,
+)
 from registry.services.monitoring.sources import list_sources
 from registry.support import streaming
 
 UNUSED = [name for name in SECTIONS if name not in ("overview", "sla", "parties", "monitoring")]
 """The sections that are not read whole. They are much larger than the others."""
 CHUNK = 500
+ROUTES_OUTLAST_RULES = timedelta(hours=1)
+"""How long a retired integration keeps its routes, so that their receivers hear that its last alerts have ended."""
+_COLUMNS = ("integration__slug", "integration__name", "major", "minor", "served_in", "rolled_out_in")
 _BREAKERS = """coalesce((
     SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object('name', contract -> 'name',
         'provider', contract -> 'provider', 'policy', jsonb_build_object(
@@ -35,49 +52,59 @@ _BREAKERS = """coalesce((
 _NAMES = ArrayField(TextField())
 
 
-def compute_fingerprint(slug: str = "", environment: str = "") -> str:
+def compute_fingerprint(slug: str = "", environment: str = "", *, with_retired: bool = False) -> str:
     """Return a hash of everything the files depend on, for one integration or for all. Empty if none is in force."""
-    columns = ("slug", "name", "in_force__major", "in_force__minor", "in_force__content_hash")
-    rows = list(_select_in_force(slug).values_list(*columns))
+    revisions = _select_revisions(slug, with_retired=with_retired)
+    rows = list(revisions.values_list(*_COLUMNS, "content_hash"))
     if not rows:
         return ""
     inputs = (
         _hash_generator_code(),
         settings.PUBLIC_URL,
-        _load_environments(),
+        load_environments(),
+        environment,
         rows,
         Compatibility.is_on(),
-        _load_observed(slug, environment),
+        load_observed(slug, environment),
     )
     return hashlib.sha256(repr(inputs).encode()).hexdigest()
 
 
-def iter_subjects(slug: str = "", environment: str = "") -> Iterator[Subject]:
+def iter_subjects(slug: str = "", environment: str = "", *, with_retired: bool = False) -> Iterator[Subject]:
     """Yield one integration or all, by slug. `environment` chooses the telemetry server that rules are written for."""
-    observed = _load_observed(slug, environment)
-    environments = _load_environments()
+    observed = load_observed(slug, environment)
+    for subject in _read_subjects(_select_revisions(slug, with_retired=with_retired)):
+        yield replace(subject, observed=tuple(observed.get(subject.slug, ())), requested_environment=environment)
+
+
+def load_subjects(integration_ids: Iterable[int]) -> dict[str, Subject]:
+    """Return these integrations by their slugs, without their telemetry."""
+    revisions = _select_revisions().filter(integration__in=integration_ids)
+    return {subject.slug: subject for subject in _read_subjects(revisions, is_streamed=False)}
+
+
+def _read_subjects(revisions: Any, *, is_streamed: bool = True) -> Iterator[Subject]:
+    environments = load_environments()
     follows_0_4 = Compatibility.is_on()
     url = settings.PUBLIC_URL.rstrip("/")
     unused = Cast(Value(UNUSED, output_field=_NAMES), _NAMES)
-    used = Func("in_force__document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
-    columns = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used", "breakers")
-    breakers = Func("in_force__document", template=_BREAKERS, output_field=JSONField())
-    rows = _select_in_force(slug).annotate(used=used, breakers=breakers).values_list(*columns)
-    for slug_, name, major, minor, stored_as, document, contracts in streaming.iterate(rows, CHUNK):
-        record = DesignRecord.model_validate(upgrade(document | {"contracts": contracts}, stored_format=stored_as))
-        yield Subject(
-            slug_,
-            name,
-            f"{major}.{minor}",
-            record,
-            environments,
-            url,
-            observed=tuple(observed.get(slug_, ())),
-            follows_0_4=follows_0_4,
-        )
+    used = Func("document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
+    breakers = Func("document", template=_BREAKERS, output_field=JSONField())
+    rows = revisions.annotate(used=used, breakers=breakers)
+    rows = rows.values_list(*_COLUMNS, "format", "used", "breakers", named=True)
+    rows = streaming.iterate(rows, CHUNK) if is_streamed else rows
+    for (slug, name), own_rows in groupby(rows, key=lambda row: row[:2]):
+        served: list[ServedVersion] = []
+        for row in own_rows:
+            version = f"{row.major}.{row.minor}"
+            document = upgrade(row.used | {"contracts": row.breakers}, stored_format=row.format)
+            record = DesignRecord.model_validate(document)
+            served += (ServedVersion(place, version, record, place in row.rolled_out_in) for place in row.served_in)
+        # The last version is the newest approved one.
+        yield Subject(slug, name, version, record, environments, url, follows_0_4=follows_0_4, served=tuple(served))
 
 
-def _load_observed(slug: str, environment: str) -> dict[str, list[ObservedCalls]]:
+def load_observed(slug: str, environment: str) -> dict[str, list[ObservedCalls]]:
     """Return where one server has the calls of integrations: that of the environment, or else that of production.
 
     Another server has the same names for other calls. Environments that share a server differ by their label filters.
@@ -103,14 +130,28 @@ def _load_observed(slug: str, environment: str) -> dict[str, list[ObservedCalls]
     return observed
 
 
-def _select_in_force(slug: str) -> Any:
-    integrations = Integration.objects.filter(in_force__isnull=False).exclude(state=Integration.State.RETIRED)
-    return (integrations.filter(slug=slug) if slug else integrations).order_by("slug")
+def _select_revisions(slug: str = "", *, with_retired: bool = False) -> Any:
+    """Select the served versions of each integration, and its newest approved one."""
+    is_retired = Q(integration__state=Integration.State.RETIRED)
+    is_open = Q(ended_at=None)
+    if with_retired:
+        periods = LivePeriod.objects.filter(integration=OuterRef("integration")).order_by("-ended_at")
+        retired_at = Subquery(periods.values("ended_at")[:1])
+        is_open |= is_retired & Q(ended_at=retired_at, ended_at__gt=timezone.now() - ROUTES_OUTLAST_RULES)
+    open_periods = LivePeriod.objects.filter(is_open, revision=OuterRef("pk")).order_by("environment_id")
+    rollouts = Rollout.objects.running().filter(revision=OuterRef("pk"))
+    revisions = Revision.objects.filter(Exists(open_periods) | Q(integration__in_force=F("pk")) & ~is_retired)
+    if slug:
+        revisions = revisions.filter(integration__slug=slug)
+    return revisions.annotate(
+        served_in=ArraySubquery(open_periods.values("environment__slug")),
+        rolled_out_in=ArraySubquery(rollouts.values("environment__slug")),
+    ).order_by("integration__slug", "number")
 
 
-def _load_environments() -> tuple[MonitoredEnvironment, ...]:
-    rows = Environment.objects.order_by("slug").values_list("slug", "is_production")
-    return tuple(MonitoredEnvironment(slug, is_production) for slug, is_production in rows)
+def load_environments() -> tuple[MonitoredEnvironment, ...]:
+    environments = sorted(Environment.objects.order_by("slug"), key=lambda environment: environment.distance)
+    return tuple(MonitoredEnvironment(environment.slug, environment.is_production) for environment in environments)
 
 
 @cache

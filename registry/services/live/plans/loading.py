@@ -9,11 +9,12 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, NamedTuple, TypeVar
 
-from django.db.models import QuerySet
+from django.db.models import Exists, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import (
+    Compatibility,
     Environment,
     InstanceReport,
     Integration,
@@ -102,7 +103,9 @@ def load_state(integration: Integration) -> State:
 
 
 def load_states(integrations: Sequence[Integration]) -> list[State]:
-    environments = {environment.pk: environment for environment in Environment.objects.all()}
+    rows = Environment.objects.annotate(follows_0_4=Exists(Compatibility.objects.filter(follows_0_4=True)))
+    environments = {environment.pk: environment for environment in rows}
+    follows_0_4 = any(vars(environment)["follows_0_4"] for environment in environments.values())
     approved = {integration.pk: integration for integration in integrations if integration.in_force_id}
     histories = _load_histories(list(approved))
     in_force = [history.last for history in histories.values()]

@@ -3,6 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from registry.design.alerts.changes import list_alert_changes
+from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Override
 from registry.services.live.plans import risks
@@ -30,6 +32,7 @@ def list_notes(plan: Plan) -> list[Note]:
         notes.append(Note(f"If it is still running then: {describe_ending(ending).headline}", ending.reason, True))
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
+        notes += _describe_alerts(plan.when_due or plan)
     notes.sort(key=lambda note: not note.is_warning)
     if plan.step.action == Action.APPROVE:
         notes.insert(0, _describe_approval(plan))
@@ -145,3 +148,23 @@ def _describe_schedule(plan: Plan) -> Iterator[Note]:
         yield Note(f"As things stand, the scheduled release of {subject} is refused.", plan.schedule_obstacle, True)
     elif plan.before.schedule:
         yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%d %B, %H:%M} UTC.")
+
+
+def _describe_alerts(plan: Plan) -> Iterator[Note]:
+    old, new = plan.before.revision, plan.revision
+    if plan.before.rollout and plan.after.rollout is None and old == new:
+        old = plan.before.rollout.revision
+    if not plan.makes_release or old is None or new is None or old == new:
+        return
+    state, environment = plan.state, plan.environment
+    can_page = can_page_in(environment, [other.environment for other in state.environments.values()])
+    before, after = (
+        plan_alerts(revision.record, state.integration.slug, follows_0_4=state.follows_0_4) for revision in (old, new)
+    )
+    changes = list(list_alert_changes(before, after, environment.slug, can_page=can_page))
+    if not changes:
+        return
+    headline = f"{format_count(len(changes), 'alert changes', 'alerts change')} in {environment.name}."
+    if plan.after.rollout:
+        changes.append("During the rollout, the alerts of both versions apply.")
+    yield Note(headline, " ".join(changes))

@@ -53,6 +53,7 @@ class State:
     integration: Integration
     environments: Mapping[int, EnvironmentState]
     """By the key of the environment."""
+    follows_0_4: bool = False
 
     def iter_earlier(self, environment: Environment) -> Iterator[EnvironmentState]:
         """Yield the environment from which this one is promoted, then the one before that, and so on."""

@@ -168,7 +168,7 @@ class CallComparison:
     def _compare(
         self, traffic: Traffic, summary: Summary, design: Design, build_entry: partial[Entry]
     ) -> Iterator[Entry]:
-        record = design.parse()
+        record = self.designs.get_served(design, self.environment.pk).parse()
         [contract] = record.contracts
         contradictions = list(differences.compare_policy(contract, self.environment.slug, summary))
         if self.environment.is_production:

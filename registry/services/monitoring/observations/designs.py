@@ -2,7 +2,7 @@
 
 import json
 from collections import defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from urllib.parse import urlsplit
 
@@ -26,6 +26,17 @@ _CONTRACTS = """
         jsonb_array_elements(revision.document -> 'contracts') contract
     WHERE contract ?& '{name,consumer,provider}'
     ORDER BY integration.id
+"""
+_OLDER_SERVED_CONTRACTS = """
+    SELECT period.integration_id, period.environment_id, contract ->> 'name', revision.format,
+        coalesce(revision.document -> 'sla', '{}')::text,
+        (contract - '{operations,definition,errors,authentication}'::text[])::text
+    FROM registry_liveperiod period
+    JOIN registry_integration integration ON integration.id = period.integration_id
+    JOIN registry_revision revision ON revision.id = period.revision_id,
+        jsonb_array_elements(revision.document -> 'contracts') contract
+    WHERE period.ended_at IS NULL AND revision.id <> integration.in_force_id
+    ORDER BY period.started_at DESC
 """
 
 
@@ -82,6 +93,16 @@ class Designs:
                 for base_url in contract.get("base_urls", ()) if design.is_approved else ():
                     place = base_url.get("environment", ""), contract["consumer"]
                     self._providers[place].append((parse_url(base_url.get("url", "")), contract["provider"]))
+            cursor.execute(_OLDER_SERVED_CONTRACTS)
+            self._older_contracts = {row[:3]: row[3:] for row in cursor.fetchall()}
+
+    def get_served(self, design: Design, environment_id: int) -> Design:
+        """Return the contract with the service levels and settings that an environment serves."""
+        older = self._older_contracts.get((design.integration_id, environment_id, design.name))
+        if older is None:
+            return design
+        stored_format, sla_json, contract_json = older
+        return replace(design, stored_format=stored_format, sla_json=sla_json, contract_json=contract_json)
 
     def list_addresses(self, environment: str, consumer: str) -> list[tuple[Address, str]]:
         """Return the hosts in the consumer's approved designs, each with its provider."""
