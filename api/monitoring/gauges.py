@@ -9,6 +9,7 @@ from django.db import connection
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from registry.models.live.instances import SILENT_AFTER
 from registry.services.monitoring.waiting_letters import WAITING
 
 
@@ -26,6 +27,10 @@ class ContentCollector(Collector):
 
 
 SOURCE_LABELS = ("integration", "environment", "place")
+_RECENT_REPORTS = f"""registry_instancereport report
+    JOIN registry_integration integration ON integration.id = report.integration_id
+    JOIN registry_environment environment ON environment.id = report.environment_id
+    WHERE report.reported_at >= now() - interval '{SILENT_AFTER.total_seconds()} seconds'"""
 
 
 def _build_sources_sql(amount: str, where: str) -> str:
@@ -196,6 +201,20 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
             AND lag.consumer_group = ANY(topic.consumer_groups)
         JOIN registry_integration integration ON integration.in_force_id = topic.revision_id
         WHERE lag.messages IS NOT NULL AND integration.state <> 'retired' GROUP BY 1, 2, 3, 4""",
+    ),
+    "registry_integration_instances": (
+        "Instances that have reported lately. There is no series if none has.",
+        ("integration", "environment"),
+        f"SELECT integration.slug, environment.slug, count(*) FROM {_RECENT_REPORTS} GROUP BY 1, 2",  # noqa: S608
+    ),
+    "registry_integration_circuit_forced_open": (
+        "Circuit breakers that an override holds open.",
+        ("integration", "environment", "contract"),
+        """SELECT DISTINCT integration.slug, environment.slug, contract.key, 1 FROM registry_override override
+        JOIN registry_integration integration ON integration.id = override.integration_id
+        JOIN registry_environment environment ON environment.id = override.environment_id,
+            jsonb_each(override.patch -> 'contracts') contract
+        WHERE override.ended_at IS NULL AND contract.value #>> '{circuit_breaker,forced}' = 'open'""",
     ),
     "registry_synthetic_check_up": (
         "Whether the last run of a synthetic check passed.",

@@ -6,6 +6,8 @@ from datetime import datetime, timedelta
 from itertools import zip_longest
 from typing import Any, Literal
 
+from registry.design.alerts.signals import LATENCY_BUCKETS_MS as LATENCY_BUCKETS_MS
+
 BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
 MAX_CONTRACTS = 50
 """The maximum number of contracts per integration."""
@@ -17,8 +19,6 @@ COUNTERS = ("calls", "failures", "retries", "rejected", "timeouts")
 ATTEMPT_COUNTERS = {"attempts": "calls", "failed_attempts": "failures"}
 """The counters of attempts, each with the counter of calls that stands in for it if a report has none."""
 TOTALS = (*COUNTERS, *ATTEMPT_COUNTERS)
-LATENCY_BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
-"""The upper limits of the buckets in which SDKs count the duration of calls."""
 Growth = list[int]
 """What a report adds to each of TOTALS, and then to each entry of `Counters.latency` if it has that."""
 

@@ -10,7 +10,7 @@ from ..record.base import spell_duration, to_seconds
 from ..record.monitoring import Metric
 from ..record.sla import ServiceLevels
 from .breaker_delays import list_breaker_delays
-from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, find_signal
+from .signals import CUSTOM, MISSING_DATA, SIGNALS, SYNTHETIC_CHECK, Signal, find_bucket, find_signal
 
 NAME = re.compile(r"[a-zA-Z_:][a-zA-Z0-9_:]*")
 BUDGET = "error_budget"
@@ -37,7 +37,6 @@ FAILING_CALL_ALERTS = (
     SIGNALS["circuit_open"].alert,
     SYNTHETIC_CHECK.alert,
 )
-ALL_ALERTS = (*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM)))
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -70,6 +69,11 @@ class Alert:
     def is_about_budget(self) -> bool:
         return self.metric == BUDGET and self.signal is not CUSTOM
 
+    @property
+    def is_about_calls(self) -> bool:
+        """Whether telemetry can supply its value."""
+        return self.signal in (SIGNALS["requests_total"], SIGNALS["error_rate"], SIGNALS["latency_p99_ms"])
+
     def applies_in(self, environment: str) -> bool:
         if ("environment", environment) in self.excluded:
             return False
@@ -83,7 +87,7 @@ class Alert:
     @property
     def is_open_breaker(self) -> bool:
         """Whether it is raised by an open circuit breaker, and not by a closed one."""
-        return _means_open(self.signal, self.condition, self.threshold)
+        return self.signal is SIGNALS["circuit_open"] and _means_yes(self.condition, self.threshold)
 
     @property
     def title(self) -> str:
@@ -153,8 +157,8 @@ def _split_by_delay(record: DesignRecord, alert: Alert) -> Iterator[Alert]:
         yield replace(alert, for_seconds=delay.seconds, meaning=meaning, scope=delay.labels, excluded=delay.excluded)
 
 
-def _means_open(signal: Signal, condition: str, threshold: Decimal) -> bool:
-    return signal is SIGNALS["circuit_open"] and threshold == {"equals": 1, "above": 0}.get(condition)
+def _means_yes(condition: str, threshold: Decimal) -> bool:
+    return threshold == {"equals": 1, "above": 0}.get(condition)
 
 
 def compute_allowed_share(sla: ServiceLevels) -> Decimal | None:
@@ -187,9 +191,15 @@ def _build_alert(metric: Metric, name: str) -> Alert | Omission:
     for_seconds = to_seconds(metric.lasting) if metric.lasting else 0
     threshold_text = f"{format_decimal(threshold)} {signal.unit or unit}".strip()
     meaning = f"{signal.title or name} {condition} {threshold_text}"
+    if signal is MISSING_DATA and _means_yes(condition, threshold):
+        meaning = "no data from any caller"
+    if metric.lasting and for_seconds:
+        meaning += f" for {spell_duration(metric.lasting)}"
+    if signal is SIGNALS["latency_p99_ms"] and (bucket := find_bucket(threshold)):
+        meaning += f", estimated between {bucket[0]} and {bucket[1]} ms"
     return Alert(
         signal.alert, name, signal, is_histogram, condition, threshold, for_seconds, metric.severity or "medium",
-        meaning + (f" for {spell_duration(metric.lasting)}" if metric.lasting and for_seconds else ""),
+        meaning,
     )  # fmt: skip
 
 

@@ -2,9 +2,10 @@
 
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import pairwise
 
-MIN_BUCKET_MS, MAX_BUCKET_MS = 5, 30_000
-"""The limits of the first and the last bucket in which durations are counted."""
+LATENCY_BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
+"""The upper limits of the buckets in which SDKs count the duration of calls."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -38,6 +39,16 @@ _PER_MINUTE = (
     ("/min", _UNIT_FACTOR),
     ("rpm", _UNIT_FACTOR),
 )
+_PERCENT = (("%", _UNIT_FACTOR), ("percent", _UNIT_FACTOR), ("", _UNIT_FACTOR), ("ratio", Decimal(100)))
+REFUSED_CALLS = Signal(
+    "IntegrationCallsRefused", "calls answered with 401, 403 or 429", "%", _PERCENT,
+    frozenset({"refused", "unauthorized", "forbidden", "401", "403", "429"}),
+    is_measured=True, minimum=Decimal(0), most=Decimal(100),
+)  # fmt: skip
+MISSING_DATA = Signal(
+    "IntegrationDataMissing", "missing data", words=frozenset({"missing", "silent", "data"}),
+    minimum=Decimal(0), most=Decimal(1),
+)  # fmt: skip
 SIGNALS = {
     "requests_total": Signal(
         "IntegrationRequests", "requests", "per minute", _PER_MINUTE,
@@ -45,8 +56,7 @@ SIGNALS = {
         is_measured=True, minimum=Decimal(0),
     ),
     "error_rate": Signal(
-        "IntegrationErrorRate", "error rate", "%",
-        (("%", _UNIT_FACTOR), ("percent", _UNIT_FACTOR), ("", _UNIT_FACTOR), ("ratio", Decimal(100))),
+        "IntegrationErrorRate", "error rate", "%", _PERCENT,
         frozenset({"error", "errors", "failure", "failures", "failing", "failed"}),
         is_measured=True, minimum=Decimal(0), most=Decimal(100),
     ),
@@ -55,7 +65,7 @@ SIGNALS = {
         (("ms", _UNIT_FACTOR), ("milliseconds", _UNIT_FACTOR), ("", _UNIT_FACTOR),
          ("s", Decimal(1000)), ("seconds", Decimal(1000))),
         frozenset({"latency", "p99", "slow", "slower", "duration"}),
-        is_measured=True, minimum=Decimal(MIN_BUCKET_MS), most=Decimal(MAX_BUCKET_MS),
+        is_measured=True, minimum=Decimal(LATENCY_BUCKETS_MS[0]), most=Decimal(LATENCY_BUCKETS_MS[-1]),
     ),
     "circuit_open": Signal(
         "IntegrationCircuitOpen", "open circuit breaker", "", (),
@@ -67,10 +77,13 @@ SIGNALS = {
         frozenset({"dlq", "dead", "deadletter", "deadletters"}), minimum=Decimal(0),
     ),
     "consumer_lag": Signal(
-        "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), minimum=Decimal(0),
+        "IntegrationConsumerLag", "consumer lag", "messages", (), frozenset({"lag", "lagging", "backlog"}),
+        minimum=Decimal(0),
     ),
+    "calls_refused_percent": REFUSED_CALLS,
+    "call_data_missing": MISSING_DATA,
 }  # fmt: skip
-"""The metrics of the template, by the end of their names."""
+"""The metrics that the registry computes, by the end of their names."""
 SYNTHETIC_CHECK = Signal(
     "IntegrationCheckFailed",
     "synthetic check",
@@ -87,3 +100,11 @@ def find_signal(name: str) -> Signal:
     if not name.startswith("integration_"):
         return CUSTOM
     return next((signal for ending, signal in SIGNALS.items() if name.endswith(f"_{ending}")), CUSTOM)
+
+
+def find_bucket(latency_ms: Decimal) -> tuple[int, int] | None:
+    """Return the limits between which a latency can only be estimated. None if it is a limit itself."""
+    for lower, upper in pairwise(LATENCY_BUCKETS_MS):
+        if lower < latency_ms < upper:
+            return lower, upper
+    return None

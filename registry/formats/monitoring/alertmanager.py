@@ -8,8 +8,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from registry.design.alerts.listing import ALL_ALERTS, Alert
+from registry.design.alerts.listing import FAILING_CALL_ALERTS, Alert
 from registry.design.alerts.routes import Plan, Route, can_page_in
+from registry.design.alerts.signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS
 
 from .outages import is_about_outage
 from .subject import Subject
@@ -21,8 +22,9 @@ UNROUTED = "unrouted"
 """The receiver of alerts that no route of the record covers. It notifies nobody."""
 REGISTRY = "integration registry"
 GROUP_BY = ["integration", "environment", "alertname", "severity"]
-OWN_ALERTS = [f'alertname=~"{"|".join(sorted(set(ALL_ALERTS)))}"', 'metric=~".+"']
-"""Other people's alerts have a label `integration` too. A route that matched them would take them from the root."""
+_NAMES = {*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM))}
+ALWAYS_MATCHED = _NAMES - {REFUSED_CALLS.alert, MISSING_DATA.alert}
+"""A route only names other alerts if it has them. Changed matchers would give each open incident a new key."""
 _LINK = "{{ or .Annotations.problem .Annotations.record }}"
 _RESOLVED = '{{ if eq .Status "resolved" }}Resolved: {{ end }}'
 _CURRENT = "or .Alerts.Firing .Alerts"
@@ -53,6 +55,7 @@ class Configuration:
     comments: list[str]
     routes: list[dict[str, Any]]
     receivers: list[dict[str, Any]]
+    alert_names: set[str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +97,7 @@ class SharedOutages:
                 member.siblings.remove(member.route)
             matchers = [
                 _match_one_of("integration", (member.slug.replace(".", "[.]") for member in members)),
-                _match_one_of("alertname", ALL_ALERTS),
+                _match_one_of("alertname", ALWAYS_MATCHED),
                 _match_one_of("metric", metrics),
                 _match_one_of("severity", severities),
                 *(matcher for matcher in members[0].route["matchers"] if matcher.startswith("environment")),
@@ -102,20 +105,22 @@ class SharedOutages:
             yield members[0].route | {"matchers": matchers, "group_by": ["environment"]}
 
 
-def match_own_alerts(subject: Subject) -> list[str]:
+def _match_own_alerts(subject: Subject, names: set[str]) -> list[str]:
+    """Other people's alerts have a label `integration` too. A route that matched them would take them from the root."""
     if subject.follows_0_4:
         return []
-    return OWN_ALERTS
+    return [_match_one_of("alertname", ALWAYS_MATCHED | names), 'metric=~".+"']
 
 
-def match_integration(subject: Subject) -> list[str]:
-    return [f'integration="{subject.slug}"', *match_own_alerts(subject)]
+def match_integration(subject: Subject, names: set[str]) -> list[str]:
+    return [f'integration="{subject.slug}"', *_match_own_alerts(subject, names)]
 
 
 def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool = True) -> Configuration:
     receivers: dict[str, dict[str, Any]] = {UNROUTED: {"name": UNROUTED}}
     routes: list[dict[str, Any]] = []
     comments: list[str] = []
+    alert_names: set[str] = set()
     shared_outages = SharedOutages()
     exceptions: list[dict[str, Any]] = []
     for subject in subjects:
@@ -126,23 +131,26 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
             for route in variant.plan.routes:
                 receivers[route.receiver] = _build_receiver(route, subject, has_shared_secret=has_shared_secret)
         main = variants[0]
+        own_names = {alert.name for variant in variants for alert in variant.alerts}
+        alert_names |= own_names
+        matchers = match_integration(subject, own_names)
         if child_routes := list(_list_routes(main)):
-            routes.append({"matchers": match_integration(subject), "routes": child_routes})
+            routes.append({"matchers": matchers, "routes": child_routes})
             shared_outages.add(main.subject, main.plan, child_routes)
-        exceptions += _list_exceptions(subject, variants)
+        exceptions += _list_exceptions(matchers, variants)
     shared_routes = list(shared_outages.merge())
     routes = [*exceptions, *shared_routes, *(route for route in routes if route["routes"])]
-    return Configuration(comments, routes, [receivers[name] for name in sorted(receivers)])
+    return Configuration(comments, routes, [receivers[name] for name in sorted(receivers)], alert_names)
 
 
-def _list_exceptions(subject: Subject, variants: list[Variant]) -> Iterator[dict[str, Any]]:
+def _list_exceptions(common_matchers: list[str], variants: list[Variant]) -> Iterator[dict[str, Any]]:
     """Yield the routes that take the alerts of a rollout, or of an environment, before production's routes get them."""
     for variant in reversed(variants[1:]):
         fallback = select_variants(variants, variant.environment)[0] if variant.is_rolled_out else variants[0]
         child_routes = list(_list_routes(variant))
         if child_routes != list(_list_routes(fallback)):
             matchers = [f'{label}="{text}"' for label, text in variant.labels.items()]
-            yield {"matchers": [*match_integration(subject), *matchers], "receiver": UNROUTED, "routes": child_routes}
+            yield {"matchers": [*common_matchers, *matchers], "receiver": UNROUTED, "routes": child_routes}
 
 
 def render_alertmanager(subjects: Iterable[Subject]) -> Iterator[str]:
@@ -171,7 +179,7 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
         "send_resolved": True,
     }
     route = {
-        "matchers": ['integration!=""', *match_own_alerts(first)],
+        "matchers": ['integration!=""', *_match_own_alerts(first, configuration.alert_names)],
         "receiver": UNROUTED,
         "group_by": GROUP_BY,
         "continue": True,

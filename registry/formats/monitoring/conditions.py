@@ -1,7 +1,7 @@
 """The condition of each alert in PromQL."""
 
 from registry.design.alerts.listing import BUDGET, LONG_WINDOWS, Alert, format_decimal
-from registry.design.alerts.signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.signals import CUSTOM, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK
 
 from . import observed_rules
 from .queries import build_check_query
@@ -25,6 +25,8 @@ def build_condition(subject: Subject, alert: Alert) -> str:
         all_calls = subject.select('le="+Inf"')
         reported = f"increase(registry_integration_latency_ms_bucket{all_calls}[5m])"
         minimum = f"({reported} or 300 * {observed_rules.CALLS}{subject.selector}) >= {MIN_TIMED_CALLS}"
+    elif alert.signal is REFUSED_CALLS and alert.condition == "above":
+        minimum = f"increase(registry_integration_refused_total{subject.selector}[30m]) > {MIN_FAILURES - 0.5}"
     else:
         return _build_comparison(subject, alert)
     return f"({_build_comparison(subject, alert)}) and on ({labels}) ({minimum})"

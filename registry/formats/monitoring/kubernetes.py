@@ -37,7 +37,7 @@ def render_alertmanager_config(subjects: Iterable[Subject]) -> Iterator[str]:
     for subject in subjects:
         configuration = build_configuration([subject], with_shared_slack=False)
         yield from configuration.comments
-        route: dict[str, Any] = {"matchers": match_integration(subject)}
+        route: dict[str, Any] = {"matchers": match_integration(subject, configuration.alert_names)}
         # A resource has one route, so those of single environments become its first children.
         for child in configuration.routes:
             children = child["routes"] if child["matchers"] == route["matchers"] else [child]

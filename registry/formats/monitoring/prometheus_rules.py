@@ -6,8 +6,8 @@ from typing import Any
 
 from registry.design.alerts.listing import BUDGET, Alert
 from registry.design.alerts.routes import Plan
-from registry.design.alerts.signals import SIGNALS
 
+from .holding import REGISTRY_DOWN, build_registry_down, hold_while_down
 from .observed_rules import describe_sources, list_observed_rules
 from .outages import build_expression
 from .recorded_metrics import RECENT_FAILURES, build_recent_failures, list_error_ratios, list_recorded_metrics
@@ -56,6 +56,7 @@ def _list_recording_rules(subject: Subject, variants: list[Variant]) -> list[dic
     for variant in variants:
         if any(alert.is_about_failures for alert in variant.alerts):
             expressions[RECENT_FAILURES] = build_recent_failures(subject)
+    expressions[REGISTRY_DOWN] = build_registry_down(subject)
     # Prometheus requires different labels for rules of the same name.
     labels = {"integration": subject.slug}
     rules = [{"record": name, "expr": expression, "labels": labels} for name, expression in expressions.items()]
@@ -64,13 +65,43 @@ def _list_recording_rules(subject: Subject, variants: list[Variant]) -> list[dic
 
 def _build_alert_rule(variant: Variant, alert: Alert) -> dict[str, Any]:
     subject, plan = variant.subject, variant.plan
-    rule: dict[str, Any] = {"alert": alert.name, "expr": build_expression(subject, plan, alert)}
+    expression = hold_while_down(variant, alert, build_expression(subject, plan, alert))
+    rule: dict[str, Any] = {"alert": alert.name, "expr": expression}
     if alert.for_seconds:
         rule["for"] = f"{alert.for_seconds}s"
     annotations = build_annotations(
-        subject, plan, alert, environment="{{ $labels.environment }}", percent=PERCENT, escape=escape_template
+        subject,
+        plan,
+        alert,
+        environment="{{ $labels.environment }}",
+        what=_write_summary_template(subject, alert),
+        escape=escape_template,
     )
     return rule | {"labels": variant.build_alert_labels(alert), "annotations": annotations}
+
+
+def _write_summary_template(subject: Subject, alert: Alert) -> str:
+    if alert.is_about_failures:
+        without_figure = "calls were failing when the registry stopped answering"
+        what = (
+            f"{{{{ if lt $value 0.0 }}}}{without_figure}{{{{ else }}}}{describe(subject, alert, PERCENT)}{{{{ end }}}}"
+        )
+    else:
+        what = escape_template(alert.meaning)
+    if not alert.is_about_failures and not alert.is_open_breaker:
+        return what
+    forced = f'registry_integration_circuit_forced_open{{integration="{subject.slug}", environment=%q}}'
+    remark = ', while an override holds the breaker of {{ . | label "contract" }} open'
+    return (
+        f"{what}{{{{ range printf `max by (contract) ({forced})` $labels.environment | query }}}}{remark}{{{{ end }}}}"
+    )
+
+
+def describe(subject: Subject, alert: Alert, percent: str) -> str:
+    if not alert.is_about_failures:
+        return alert.meaning
+    callee = f" to {' or '.join(subject.providers)}" if subject.providers else ""
+    return f"{percent} % of calls{callee} failed in the last {PERIODS[alert.window]}"
 
 
 def build_annotations(
@@ -79,20 +110,15 @@ def build_annotations(
     alert: Alert,
     *,
     environment: str,
-    percent: str,
+    what: str,
     escape: Callable[[str], str] = str,
 ) -> dict[str, str]:
-    """Return the texts and links of an alert. In rules, the environment and the percentage are templates."""
+    """Return the texts and links of an alert. In rules, `environment` and `what` are templates."""
     responses = dict.fromkeys(route.escalation for route in alert_plan.find_routes(alert) if route.escalation)
     agreed = f" Agreed response: {'; '.join(responses)}." if responses else ""
     section = "overview" if alert.metric == BUDGET else "monitoring"
     meaning = escape(f"{alert.title}.{agreed}")
-    is_about_calls = alert.signal in (SIGNALS["requests_total"], SIGNALS["error_rate"], SIGNALS["latency_p99_ms"])
-    source = {"source": escape(describe_sources(subject))} if subject.observed and is_about_calls else {}
-    what = escape(alert.meaning)
-    if alert.is_about_failures:
-        callee = f" to {' or '.join(subject.providers)}" if subject.providers else ""
-        what = f"{percent} % of calls{callee} failed in the last {PERIODS[alert.window]}"
+    source = {"source": escape(describe_sources(subject))} if subject.observed and alert.is_about_calls else {}
     return {
         "summary": f"{escape(subject.name)}: {what} ({environment})",
         "problem": subject.get_page_url(f"?environment={environment}"),

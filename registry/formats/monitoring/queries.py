@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from registry.design.alerts.signals import SIGNALS, Signal
+from registry.design.alerts.signals import REFUSED_CALLS, SIGNALS, Signal
 
 BY_CONTRACT = "by (integration, environment, contract)"
 HOLD = "10m"
@@ -43,6 +43,11 @@ def _build_lag_query(selector: str) -> str:
     return f"sum by (integration, environment) {groups}"
 
 
+def _build_refusal_query(selector: str) -> str:
+    refused, calls = (f"rate(registry_integration_{name}_total{selector}[5m])" for name in ("refused", "requests"))
+    return f"100 * sum {BY_CONTRACT} ({refused}) / (sum {BY_CONTRACT} ({calls}) > 0)"
+
+
 def build_check_query(selector: str) -> str:
     return _hold(f"min {BY_CONTRACT}", f"registry_synthetic_check_up{selector}")
 
@@ -54,5 +59,6 @@ QUERIES: dict[Signal, Callable[[str], str]] = {
     SIGNALS["circuit_open"]: _build_breaker_query,
     SIGNALS["dlq_depth"]: _build_dead_letter_query,
     SIGNALS["consumer_lag"]: _build_lag_query,
+    REFUSED_CALLS: _build_refusal_query,
 }
 """Each returns the PromQL expression for a selector."""

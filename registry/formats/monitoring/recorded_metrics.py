@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 
 from registry.design.alerts.listing import BURN_RATES, NAME, compute_allowed_share
-from registry.design.alerts.signals import SIGNALS, Signal, find_signal
+from registry.design.alerts.routes import can_page_in
+from registry.design.alerts.signals import MISSING_DATA, SIGNALS, Signal, find_signal
 
 from . import observed_rules
 from .queries import BY_CONTRACT, QUERIES, build_error_ratio
@@ -18,6 +19,22 @@ def list_recorded_metrics(subject: Subject) -> Iterator[tuple[str, str]]:
         signal = find_signal(name)
         if signal in QUERIES and NAME.fullmatch(name):
             yield name, _add_telemetry(subject, signal, QUERIES[signal](subject.selector))
+        elif signal is MISSING_DATA and NAME.fullmatch(name) and (query := _build_missing_data(subject)):
+            yield name, query
+
+
+def _build_missing_data(subject: Subject) -> str:
+    """Each environment that serves a version is named, because nothing can be read from a series that is absent."""
+    serving = {served.environment for served in subject.served}
+    queries = []
+    for environment in subject.environments:
+        if environment.slug in serving and can_page_in(environment, subject.environments):
+            selector = subject.limit_to(environment.slug).selector
+            sources = f"registry_integration_instances{selector} or {observed_rules.CALLS}{selector}"
+            queries.append(
+                f'label_replace(absent({sources}) or vector(0), "environment", "{environment.slug}", "", "")'
+            )
+    return " or ".join(queries)
 
 
 def _add_telemetry(subject: Subject, signal: Signal, expression: str) -> str:

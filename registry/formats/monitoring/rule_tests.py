@@ -9,9 +9,9 @@ from decimal import ROUND_UP, Context, Decimal
 from typing import Any
 
 from registry.design.alerts.listing import BUDGET, Alert, format_decimal
-from registry.design.alerts.signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK
 
-from .prometheus_rules import build_annotations
+from .prometheus_rules import build_annotations, describe
 from .subject import Subject
 from .variants import Variant, list_variants
 from .writing import dump_yaml, format_comment
@@ -53,6 +53,8 @@ def render_rule_tests(subjects: Iterable[Subject]) -> Iterator[str]:
 def _explain_untested(variant: Variant, alert: Alert, rollouts: set[str]) -> str:
     if variant.build_alert_labels(alert).get("environment") in rollouts:
         return "The alerts of two versions apply during a rollout."
+    if alert.signal is MISSING_DATA:
+        return "It only watches the environments that serve a version."
     if alert.for_seconds > MAX_DURATION_S:
         return "The alert must last longer than a day."
     metrics = {other.metric for other in variant.alerts if other.name == alert.name}
@@ -78,7 +80,9 @@ def _build_test(variant: Variant, alert: Alert) -> dict[str, Any]:
         for environment, value in examples
         for name, series_labels, values in _list_series(subject, alert, value, environment, minutes)
     ]
-    alert_annotations = build_annotations(subject, variant.plan, alert, environment=firing_environment, percent=percent)
+    alert_annotations = build_annotations(
+        subject, variant.plan, alert, environment=firing_environment, what=describe(subject, alert, percent)
+    )
     expected = {
         "exp_labels": _build_series_labels(alert) | labels,
         "exp_annotations": alert_annotations,
@@ -141,6 +145,9 @@ def _list_series(
             yield "registry_integration_latency_ms_bucket", contract | {"le": limit}, f"0+{count}x{minutes}"
     elif alert.signal is SIGNALS["requests_total"]:
         yield "registry_integration_requests_total", contract, f"0+{format_decimal(value)}x{minutes}"
+    elif alert.signal is REFUSED_CALLS:
+        for name, count in (("requests", CALLS), ("refused", int(CALLS * value / 100))):
+            yield f"registry_integration_{name}_total", contract, f"0+{count}x{minutes}"
     elif alert.signal in GAUGES:
         yield GAUGES[alert.signal], contract, constant
     elif alert.signal is SIGNALS["dlq_depth"]:

@@ -146,7 +146,7 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
             rollbacks=history.list_rollbacks(revisions),
         )
 
-    return [State(owner, {key: build((owner.pk, key)) for key in environments}) for owner in integrations]
+    return [State(owner, {key: build((owner.pk, key)) for key in environments}, follows_0_4) for owner in integrations]
 
 
 def _load_histories(integration_keys: list[int]) -> dict[Key, _History]:

@@ -1,12 +1,10 @@
 """When the generated alerts start and end, evaluated by promtool with a controlled clock."""
 
-import json
 from pathlib import Path
 
 import pytest
 import yaml
 
-from registry.formats.monitoring import Subject
 from registry.formats.monitoring.subject import build_plan
 from tests.registry.formats.monitoring.subjects import (
     BREAKER,
@@ -21,32 +19,7 @@ from tests.registry.formats.monitoring.subjects import (
     build_payments,
     build_subject,
 )
-from tests.registry.formats.monitoring.tools import assert_tools_accept, write
-from tests.server.alert_tools import promtool
-
-
-def format_series(name: str, **labels: str) -> str:
-    labels = {"integration": "orders-to-payments", "environment": "production"} | labels
-    return name + "{" + ",".join(f'{label}="{value}"' for label, value in labels.items() if value) + "}"
-
-
-def assert_firing(
-    folder: Path, subjects: list[Subject], values: dict[str, str], firing: dict[str, list[str]], by: str = "alertname"
-) -> None:
-    """Give each time series a value per minute, and compare the label `by` of the alerts that fire at each time."""
-    write(subjects, folder)
-    checks = [
-        {
-            "expr": f'group by ({by}) (ALERTS{{alertstate="firing"}})',
-            "eval_time": time,
-            "exp_samples": [{"labels": f'{{{by}="{name}"}}', "value": 1} for name in names],
-        }
-        for time, names in firing.items()
-    ]
-    inputs = [{"series": name, "values": numbers} for name, numbers in values.items()]
-    test = {"interval": "1m", "input_series": inputs, "promql_expr_test": checks}
-    (folder / "test.yml").write_text(json.dumps({"rule_files": ["prometheus-rules.yml"], "tests": [test]}))
-    assert "SUCCESS" in promtool("test", "rules", "test.yml", cwd=folder)
+from tests.registry.formats.monitoring.tools import assert_firing, assert_tools_accept, format_series, write
 
 
 def simulate_outage(minutes: int, *, total: int) -> dict[str, str]:

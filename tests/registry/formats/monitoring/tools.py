@@ -1,5 +1,6 @@
 """Runs the tools that the files are for, on files in a temporary folder."""
 
+import json
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
@@ -41,3 +42,27 @@ def run_amtool(file: Path) -> None:
     file.write_text(text.replace(' url_file: "/', ' url: "https://example.com/'), encoding="utf-8")
     process = subprocess.run([binary, "check-config", file], capture_output=True, text=True, timeout=60, check=False)
     assert process.returncode == 0, process.stdout + process.stderr
+
+
+def format_series(name: str, **labels: str) -> str:
+    labels = {"integration": "orders-to-payments", "environment": "production"} | labels
+    return name + "{" + ",".join(f'{label}="{value}"' for label, value in labels.items() if value) + "}"
+
+
+def assert_firing(
+    folder: Path, subjects: list[Subject], values: dict[str, str], firing: dict[str, list[str]], by: str = "alertname"
+) -> None:
+    """Give each time series a value per minute, and compare the label `by` of the alerts that fire at each time."""
+    write(subjects, folder)
+    checks = [
+        {
+            "expr": f'group by ({by}) (ALERTS{{alertstate="firing"}})',
+            "eval_time": time,
+            "exp_samples": [{"labels": f'{{{by}="{name}"}}', "value": 1} for name in names],
+        }
+        for time, names in firing.items()
+    ]
+    inputs = [{"series": name, "values": numbers} for name, numbers in values.items()]
+    test = {"interval": "1m", "input_series": inputs, "promql_expr_test": checks}
+    (folder / "test.yml").write_text(json.dumps({"rule_files": ["prometheus-rules.yml"], "tests": [test]}))
+    assert "SUCCESS" in promtool("test", "rules", "test.yml", cwd=folder)
