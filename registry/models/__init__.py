@@ -44,6 +44,7 @@ from .live.rollouts import Rollout
 from .live.schedules import ScheduledRelease
 from .live_periods import LivePeriod
 from .marks import DatabaseMark
+from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedRoutes, LoadedRules, RuleReading
 from .monitoring.alerts import Alert
 from .monitoring.disruptions import Disruption, DisruptionWatch
 from .monitoring.health import ObservedReading

@@ -1,4 +1,4 @@
-"""Runs PromQL queries on a telemetry server, or on the Prometheus that PROMETHEUS_URL names."""
+"""Asks a telemetry server, an Alertmanager, or the Prometheus that PROMETHEUS_URL names."""
 
 import base64
 import json
@@ -14,6 +14,7 @@ from django.conf import settings
 from pydantic_core import from_json
 
 from registry.models import TelemetryServer
+from registry.models.monitoring.telemetry import ConnectedServer
 from registry.outgoing import outgoing_http, outgoing_routes
 from registry.services.background import back_off
 from registry.support import sealing
@@ -23,8 +24,9 @@ QUERY_TIMEOUT_S = 20.0
 READING_TIMEOUT_S = 100.0
 PAGE_TIMEOUT_S = 2.0
 TEST_TIMEOUT_S = 5.0
+QUERY_PATH = "/api/v1/query"
 MAX_ANSWER_SIZE = 64_000_000
-_MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
+MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
 _INVALID_URL = "PROMETHEUS_URL is not a URL such as http://prometheus.example.com:9090."
 _NOT_PROMETHEUS = "The answer is not from the API of Prometheus. Check the URL, and whether a sign-in page is in front."
 
@@ -40,38 +42,40 @@ class QueryError(Exception):
 class Client:
     """The queries of one reading. They are all evaluated for the same time, and share a time limit."""
 
-    def __init__(self, server: TelemetryServer, at_s: float, timeout_s: float = READING_TIMEOUT_S) -> None:
+    def __init__(self, server: ConnectedServer, at_s: float, timeout_s: float = READING_TIMEOUT_S) -> None:
         self.url = server.url
-        self.destination = f"telemetry/{server.pk}"
+        self.destination = f"{'telemetry' if isinstance(server, TelemetryServer) else 'alertmanager'}/{server.pk}"
         self.at_s = at_s
         self.headers = _build_headers(server)
         self.tls = _create_tls_context(server)
         self.ends_at = time.monotonic() + timeout_s
 
     def query(self, expression: str) -> list[Series]:
-        response = self._send(expression)
+        response = self._send(QUERY_PATH, {"query": expression, "time": f"{self.at_s:.3f}"})
         if len(response.body) >= MAX_ANSWER_SIZE:
             raise QueryError(f"The answer is larger than {MAX_ANSWER_SIZE // 1_000_000} MB. Set a label filter.")
-        if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
-            raise ServerError(f"The server refuses the credentials or the tenant ({response.status}).")
         try:
             return _parse_answer(from_json(response.body))
-        except _MALFORMED:
+        except MALFORMED:
             is_ok = response.status == HTTPStatus.OK
             raise ServerError(
                 _NOT_PROMETHEUS if is_ok else f"The server answers with status {response.status}."
             ) from None
 
-    def _send(self, expression: str) -> outgoing_http.Response:
+    def fetch(self, path: str) -> Any:
+        """Return the JSON at a path, or None if the server has none there."""
+        return _parse_document(self._send(path))
+
+    def _send(self, path: str, form: dict[str, str] | None = None) -> outgoing_http.Response:
         timeout_s = min(QUERY_TIMEOUT_S, self.ends_at - time.monotonic())
         if timeout_s <= 0:
             raise ServerError(f"The server needs more than {READING_TIMEOUT_S:.0f} seconds for one reading.")
         if problem := back_off.find_problem(self.destination):
             raise ServerError(problem)
         try:
-            response = _post_query(
-                self.url,
-                {"query": expression, "time": f"{self.at_s:.3f}"},
+            response = _request(
+                self.url + path,
+                form,
                 self.headers,
                 allowed=settings.TELEMETRY_NETWORKS,
                 timeout_s=timeout_s,
@@ -85,6 +89,8 @@ class Client:
             back_off.record_failure(self.destination, problem)
             raise ServerError(problem) from None
         back_off.forget(self.destination)
+        if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+            raise ServerError(f"The server refuses the credentials or the tenant ({response.status}).")
         return response
 
 
@@ -97,12 +103,26 @@ def find_problem(server: TelemetryServer) -> str:
     return ""
 
 
-def query_prometheus(expression: str) -> list[Series]:
-    """Ask the Prometheus that PROMETHEUS_URL names, while a page waits. Raises ServerError."""
+def query_prometheus(expression: str, timeout_s: float = PAGE_TIMEOUT_S) -> list[Series]:
+    """Ask the Prometheus that PROMETHEUS_URL names. Raises ServerError."""
+    response = _ask_prometheus(QUERY_PATH, {"query": expression}, timeout_s)
+    if response.status != HTTPStatus.OK:
+        raise ServerError(f"Prometheus responded {response.status}.")
+    try:
+        return _parse_series(json.loads(response.body.decode(errors="replace")))
+    except MALFORMED:
+        raise ServerError("Prometheus returned something else than values.") from None
+
+
+def fetch_from_prometheus(path: str) -> Any:
+    return _parse_document(_ask_prometheus(path, None, QUERY_TIMEOUT_S))
+
+
+def _ask_prometheus(path: str, form: dict[str, str] | None, timeout_s: float) -> outgoing_http.Response:
     url = settings.PROMETHEUS_URL.rstrip("/")
     headers = {"Authorization": f"Bearer {settings.PROMETHEUS_TOKEN}"} if settings.PROMETHEUS_TOKEN else {}
     try:
-        response = _post_query(url, {"query": expression}, headers, timeout_s=PAGE_TIMEOUT_S, is_from_settings=True)
+        response = _request(url + path, form, headers, timeout_s=timeout_s, is_from_settings=True)
     except (httpcore2.UnsupportedProtocol, TypeError, ValueError):  # httpcore2 raises TypeError for other than ASCII
         raise ServerError(_INVALID_URL) from None
     except outgoing_http.RequestError as error:
@@ -113,18 +133,23 @@ def query_prometheus(expression: str) -> list[Series]:
         raise ServerError(f"Prometheus does not respond ({reason}).") from None
     if response.status == HTTPStatus.UNAUTHORIZED and "@" in url:
         raise ServerError("Prometheus responded 401. A password in PROMETHEUS_URL is not sent: set PROMETHEUS_TOKEN.")
-    if response.status != HTTPStatus.OK:
-        raise ServerError(f"Prometheus responded {response.status}.")
-    try:
-        return _parse_series(json.loads(response.body.decode(errors="replace")))
-    except _MALFORMED:
-        raise ServerError("Prometheus returned something else than values.") from None
+    return response
 
 
-def _post_query(url: str, form: dict[str, str], headers: dict[str, str], **options: Any) -> outgoing_http.Response:
+def _request(url: str, form: dict[str, str] | None, headers: dict[str, str], **options: Any) -> outgoing_http.Response:
+    if form is None:
+        return outgoing_http.send("GET", url, b"", headers, max_size=MAX_ANSWER_SIZE, **options)
     headers = {"Content-Type": "application/x-www-form-urlencoded", **headers}
-    body = urlencode(form).encode()
-    return outgoing_http.send("POST", f"{url}/api/v1/query", body, headers, max_size=MAX_ANSWER_SIZE, **options)
+    return outgoing_http.send("POST", url, urlencode(form).encode(), headers, max_size=MAX_ANSWER_SIZE, **options)
+
+
+def _parse_document(response: outgoing_http.Response) -> Any:
+    if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+        raise ServerError(f"The server answers with status {response.status}.")
+    try:
+        return from_json(response.body) if response.status == HTTPStatus.OK else None
+    except ValueError:
+        return None
 
 
 def _parse_answer(answer: Any) -> list[Series]:
@@ -148,7 +173,7 @@ def _check_labels(labels: dict[str, str]) -> dict[str, str]:
     return labels
 
 
-def _build_headers(server: TelemetryServer) -> dict[str, str]:
+def _build_headers(server: ConnectedServer) -> dict[str, str]:
     headers = {server.tenant_header: server.tenant} if server.tenant else {}
     try:
         secret = (
@@ -163,7 +188,7 @@ def _build_headers(server: TelemetryServer) -> dict[str, str]:
     return headers
 
 
-def _create_tls_context(server: TelemetryServer) -> ssl.SSLContext | None:
+def _create_tls_context(server: ConnectedServer) -> ssl.SSLContext | None:
     if not server.url.startswith("https:"):
         return None
     if not server.authority:

@@ -118,6 +118,7 @@ require_restore_confirmer = _require(rights.may_release, "Only an approver can c
 require_alert_reporter = _require(
     rights.may_report_alerts, "Only administrators and people on call can report alerts.", "Use a token of one of them."
 )
+require_alert_handler = _require(rights.may_override, "Only people on call can test and close alerts.", ASK_ON_CALL)
 require_revealer = _require(rights.may_reveal, "You don't have permission to see hidden values.", ASK_ON_CALL)
 require_rollout_stopper = _require(
     rights.may_stop_rollout, "Only people on call and approvers can roll back a rollout.", ASK_ON_CALL

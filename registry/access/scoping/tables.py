@@ -101,6 +101,12 @@ CONDITIONS = {
     **dict.fromkeys(
         (
             "registry_telemetryserver",
+            "registry_rulereading",
+            "registry_loadedrules",
+            "registry_alertmanager",
+            "registry_loadedroutes",
+            "registry_alertingtoken",
+            "registry_alerttest",
             "registry_observedpair",
             "registry_observedday",
             "registry_leftoutcalls",

@@ -19,6 +19,7 @@ EDITABLE = (
     models.Webhook,
     models.FollowedSource,
     models.TelemetryServer,
+    models.Alertmanager,
     models.NameRule,
     models.SyntheticCheck,
 )

@@ -9,6 +9,7 @@ from django.db.models import ExpressionWrapper, F, Q
 from django.utils import timezone
 
 from registry.design.alerts.listing import FAILING_CALL_ALERTS
+from registry.design.alerts.signals import MISSING_DATA
 from registry.telemetry.current import Reading
 
 from ..authoring.integrations import Integration
@@ -17,17 +18,28 @@ from ..catalog import Environment
 RETENTION = timedelta(days=90)
 REPEATED_WITHIN = timedelta(hours=24)
 """Alertmanager repeats alerts that are still firing, by default every four hours."""
+READING_LASTS = timedelta(minutes=3)
+"""How long a reading of Prometheus or Alertmanager counts. There is one every 30 seconds."""
 
 
 def _build_firing_condition() -> Q:
     """The condition for alerts that are not resolved. Those that were not repeated for a day count as resolved."""
-    return Q(ended_at__isnull=True, seen_at__gte=timezone.now() - REPEATED_WITHIN)
+    since = timezone.now() - REPEATED_WITHIN
+    return Q(ended_at__isnull=True) & (Q(seen_at__gte=since) | Q(polled_at__isnull=False, polled_at__gte=since))
 
 
 class AlertQuerySet(models.QuerySet["Alert"]):
     def firing(self) -> Self:
         """Select alerts that are not resolved."""
         return self.filter(_build_firing_condition())
+
+    def reported(self) -> Self:
+        """Select what Alertmanager's webhook sent. Connecting Alertmanager to read it must not stop any release."""
+        return self.filter(is_reported=True)
+
+    def against_releases(self) -> Self:
+        """Select the alerts that can roll a release back. Missing data says nothing about a version."""
+        return self.reported().exclude(name=MISSING_DATA.alert)
 
     def ended(self) -> Self:
         """Select alerts that are resolved, or no longer repeated."""
@@ -55,7 +67,11 @@ class Alert(models.Model):
     started_at = models.DateTimeField()
     ended_at = models.DateTimeField(null=True)
     seen_at = models.DateTimeField()
-    """When it was reported last."""
+    """When it was reported last. If it never was: when it was first read."""
+    is_reported = models.BooleanField(default=True, db_default=True)
+    polled_at = models.DateTimeField(null=True)
+    """When the registry last read it from Alertmanager."""
+    silenced_until = models.DateTimeField(null=True)
 
     objects = AlertQuerySet.as_manager()
 
@@ -73,6 +89,19 @@ class Alert(models.Model):
             models.Index(fields=("-started_at", "-id"), name="alert_newest"),
             models.Index(fields=("started_at", "id"), condition=Q(ended_at__isnull=True), name="alert_unresolved"),
         )
+
+    @property
+    def heard_at(self) -> datetime:
+        return max(self.seen_at, self.polled_at or self.seen_at)
+
+    @property
+    def is_confirmed(self) -> bool:
+        """Whether Alertmanager is known to have it now. Its webhook says nothing if a silenced alert ends."""
+        return self.polled_at is not None and self.polled_at >= timezone.now() - READING_LASTS
+
+    @property
+    def is_silenced(self) -> bool:
+        return self.silenced_until is not None and self.silenced_until > timezone.now()
 
     def is_explained_by(self, readings: Iterable[Reading]) -> bool:
         """Whether it only repeats, with an older figure, that calls of its integration fail."""

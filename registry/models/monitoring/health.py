@@ -57,7 +57,7 @@ _HEALTH = f"""
         AS asked (integration, environments, starts_at, reported_since, sampled_since)"""  # noqa: S608
 _FIRING_ALERTS = """
     SELECT count(*) FROM registry_alert alert
-    WHERE alert.integration_id = {} AND ended_at IS NULL AND seen_at >= {}
+    WHERE alert.integration_id = {} AND ended_at IS NULL AND greatest(seen_at, polled_at) >= {}
         AND (environment_id IS NULL OR environment_id IN {})"""
 Place = tuple[int, str]
 """The ID of an environment, and the name of a contract."""

@@ -13,10 +13,9 @@ MAX_NAME_LENGTH = 300
 STALE_AFTER = timedelta(minutes=10)
 
 
-class TelemetryServer(models.Model):
-    """A server with the query API of Prometheus."""
+class ConnectedServer(models.Model):
+    """The address of a monitoring server, and how to sign in to it."""
 
-    environment = models.OneToOneField(Environment, on_delete=models.CASCADE, related_name="telemetry_server")
     url = models.CharField(max_length=500)
     username = models.CharField(max_length=200, blank=True)
     sealed_secret = models.TextField(blank=True)
@@ -25,6 +24,15 @@ class TelemetryServer(models.Model):
     tenant = models.CharField(max_length=200, blank=True)
     authority = models.TextField(blank=True)
     """The certificates of a private authority, as PEM."""
+
+    class Meta:
+        abstract = True
+
+
+class TelemetryServer(ConnectedServer):
+    """A server with the query API of Prometheus."""
+
+    environment = models.OneToOneField(Environment, on_delete=models.CASCADE, related_name="telemetry_server")
     label_filter = models.CharField(max_length=500, blank=True)
     """PromQL matchers that select this environment's series."""
     calls_query = models.TextField(blank=True)

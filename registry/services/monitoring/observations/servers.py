@@ -1,7 +1,5 @@
 """Connects environments to the servers that have their telemetry."""
 
-import re
-import ssl
 from dataclasses import asdict, dataclass
 
 from django.db import transaction
@@ -9,13 +7,20 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
-from registry.models import Environment, LeftOutCalls, Measurement, ObservedReading, Person, TelemetryServer
-from registry.outgoing import outgoing_http
+from registry.models import (
+    Environment,
+    LeftOutCalls,
+    Measurement,
+    ObservedReading,
+    Person,
+    RuleReading,
+    TelemetryServer,
+)
 from registry.services.audit import events
 from registry.services.background import queues
+from registry.services.monitoring.server_access import Access, clean_access, set_secret
 from registry.services.validation import Validator
 from registry.services.withholding import guards
-from registry.support import sealing
 
 WEEK_MINUTES = 7 * 24 * 60
 SILENCE_CHOICES = {
@@ -27,18 +32,12 @@ SILENCE_CHOICES = {
     100 * 1_440: "100 days",
 }
 QUERIES = ("calls_query", "errors_query", "latency_query")
-_HEADER_NAME = re.compile(r"(?!(?:authorization|host|content-.*|transfer-encoding)$)[a-z0-9-]+", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
-class Connection:
+class Connection(Access):
     """The settings of a server, apart from its secret."""
 
-    url: str
-    username: str = ""
-    tenant_header: str = "X-Scope-OrgID"
-    tenant: str = ""
-    authority: str = ""
     label_filter: str = ""
     calls_query: str = ""
     errors_query: str = ""
@@ -57,12 +56,7 @@ def connect(
     server = server or TelemetryServer(environment=environment)
     validator = Validator(verbatim=True)
     cleaned = _clean(validator, connection)
-    if secret is None and server.sealed_secret and cleaned.url != server.url:
-        validator.add_error("secret", "is not sent to a new URL", "Enter it again, or remove it.")
-    if secret is not None:
-        server.sealed_secret = _seal(validator, secret, is_token=not cleaned.username)
-    elif server.sealed_secret and server.username and not cleaned.username:
-        validator.add_error("secret", "is a password, which needs a username", "Enter a token, or remove it.")
+    set_secret(validator, server, cleaned, secret)
     validator.raise_if_invalid()
     guards.refuse_typed(asdict(cleaned), vars(server))
     changed = [name for name, setting in asdict(cleaned).items() if getattr(server, name) != setting]
@@ -80,9 +74,11 @@ def connect(
     server.changed_at = timezone.now()
     server.problem = ""
     server.save()
+    RuleReading.objects.filter(server=server).delete()
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("telemetry.connected", by=by, subject=f"environment/{environment.slug}", data=details)
     transaction.on_commit(lambda: queues.wake_worker("registry.tasks.observe"))
+    transaction.on_commit(lambda: queues.wake_worker("registry.tasks.read_alerting"))
     return server
 
 
@@ -100,11 +96,7 @@ def disconnect(server: TelemetryServer, *, by: Person) -> None:
 def _clean(validator: Validator, connection: Connection) -> Connection:
     label_filter = validator.clean_line("label_filter", connection.label_filter, max_length=500, required=False)
     cleaned = Connection(
-        url=_clean_url(validator, connection.url),
-        username=validator.clean_line("username", connection.username, required=False),
-        tenant_header=validator.clean_line("tenant_header", connection.tenant_header, max_length=100, required=False),
-        tenant=validator.clean_line("tenant", connection.tenant, required=False),
-        authority=validator.clean_text("authority", connection.authority, required=False),
+        **asdict(clean_access(validator, connection)),
         label_filter=label_filter.removeprefix("{").removesuffix("}").strip().removesuffix(","),
         silent_after_minutes=connection.silent_after_minutes,
         **{
@@ -112,42 +104,14 @@ def _clean(validator: Validator, connection: Connection) -> Connection:
             for name in QUERIES
         },
     )
-    if cleaned.tenant and not _HEADER_NAME.fullmatch(cleaned.tenant_header):
-        validator.add_error("tenant_header", "is not a header for a tenant", "Write a name such as X-Scope-OrgID.")
-    if not cleaned.tenant.isascii():
-        validator.add_error("tenant", "has characters that a header can't have", "Use ASCII.")
     if cleaned.label_filter and not LABEL_FILTER.fullmatch(cleaned.label_filter):
         validator.add_error(
             "label_filter", "is not a list of matchers", 'Write it like cluster="prod", namespace!="test".'
         )
     if cleaned.silent_after_minutes not in SILENCE_CHOICES:
         validator.add_error("silent_after_minutes", "is not one of the choices", "Choose a time from the list.")
-    _check_authority(validator, cleaned.authority)
     _check_queries(validator, cleaned)
     return cleaned
-
-
-def _clean_url(validator: Validator, text: str) -> str:
-    url = validator.clean_line("url", text, max_length=500)
-    if not url:
-        return url
-    # Within a cluster, Prometheus usually has no TLS. TELEMETRY_NETWORKS decides which addresses are allowed.
-    problem = outgoing_http.check_url(re.sub("^http:", "https:", url))
-    if problem or "?" in url or " " in url or not url.isascii() or not url.startswith(("http:", "https:")):
-        fix = "Write it like https://prometheus.example.com. A password belongs under Access."
-        validator.add_error("url", problem or "is not the URL of a server", fix)
-    return re.sub(r"(?:/api/v1(?:/query)?|/graph|/query)?/*$", "", url, count=1)
-
-
-def _check_authority(validator: Validator, pem: str) -> None:
-    if not pem:
-        return
-    try:
-        ssl.create_default_context(cadata=pem)
-    except (ssl.SSLError, TypeError, ValueError):
-        validator.add_error("authority", "is not a certificate", "Paste it from -----BEGIN CERTIFICATE----- on.")
-    if "PRIVATE KEY" in pem:
-        validator.add_error("authority", "contains a private key", "Paste only the certificate.")
 
 
 def _check_queries(validator: Validator, connection: Connection) -> None:
@@ -159,16 +123,3 @@ def _check_queries(validator: Validator, connection: Connection) -> None:
             validator.add_error(name, "is missing", "Own queries need both calls and errors.")
         elif query and WINDOW_VARIABLE not in query:
             validator.add_error(name, "has no window", f"Write the range as in rate(calls_total[{WINDOW_VARIABLE}]).")
-
-
-def _seal(validator: Validator, secret: str, *, is_token: bool) -> str:
-    secret = validator.clean_line("secret", secret, max_length=8_000, required=False)
-    if is_token:
-        secret = secret.removeprefix("Bearer ")
-        if not secret.isascii():
-            validator.add_error(
-                "secret", "has characters that a token can't have", "Enter a username, if it is a password."
-            )
-    if not secret or validator.problems:
-        return ""
-    return sealing.get_cipher(sealing.TELEMETRY).encrypt(secret.encode()).decode()

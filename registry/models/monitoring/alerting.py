@@ -1,0 +1,98 @@
+"""What workers have read from Prometheus and Alertmanager about the way from a signed alert to its receivers."""
+
+from datetime import timedelta
+
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+from django.db.models import Q
+from django.db.models.functions import Coalesce
+from django.utils import timezone
+
+from ..accounts.people import Person
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+from .telemetry import ConnectedServer, TelemetryServer
+
+TEST_DURATION = timedelta(minutes=5)
+"""Long enough for a scrape, an evaluation and Alertmanager's wait at their usual intervals."""
+
+
+class RuleReading(models.Model):
+    """The last reading of one Prometheus."""
+
+    server = models.ForeignKey(TelemetryServer, on_delete=models.CASCADE, null=True, related_name="+", db_index=False)
+    """Null for the one that PROMETHEUS_URL names."""
+    read_at = models.DateTimeField(null=True)
+    problem = models.CharField(max_length=500, blank=True)
+    has_rules = models.BooleanField(default=False)
+    scrapes_registry = models.BooleanField(default=False)
+    has_alertmanager = models.BooleanField(null=True)
+    """Null if the server doesn't say, as Thanos and Mimir don't."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(Coalesce("server", 0), name="rule_reading_once"),)
+
+
+class LoadedRules(models.Model):
+    reading = models.ForeignKey(RuleReading, on_delete=models.CASCADE, related_name="+")
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
+    content = models.JSONField()
+    """A list of `registry.services.monitoring.alerting.evidence.RuleSet`."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("integration", "reading"), name="loaded_rules_once"),)
+
+
+class Alertmanager(ConnectedServer):
+    """That of production also answers for the environments that have none."""
+
+    environment = models.OneToOneField(Environment, on_delete=models.CASCADE, related_name="alertmanager")
+    changed_at = models.DateTimeField()
+    read_at = models.DateTimeField(null=True)
+    problem = models.CharField(max_length=500, blank=True)
+    common_routes = models.JSONField(default=list)
+    """The routes that aren't limited to integrations."""
+    silences = models.JSONField(default=list)
+    """The matchers and the end of each active silence."""
+
+    class Meta:
+        constraints = (models.CheckConstraint(condition=~Q(url=""), name="alertmanager_has_url"),)
+
+
+class LoadedRoutes(models.Model):
+    alertmanager = models.ForeignKey(Alertmanager, on_delete=models.CASCADE, related_name="+")
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
+    content = models.JSONField()
+    """A list of `registry.formats.monitoring.routing_tree.LoadedRoute`."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("integration", "alertmanager"), name="loaded_routes_once"),)
+
+
+class AlertingToken(models.Model):
+    """The token that was last used for a purpose. If it ends, nothing arrives that could say so."""
+
+    class Purpose(models.TextChoices):
+        REPORTING = "reporting"
+        FETCHING = "fetching"
+
+    purpose = models.CharField(max_length=10, choices=Purpose, unique=True)
+    token = models.ForeignKey("Token", on_delete=models.CASCADE, related_name="+")
+    used_at = models.DateTimeField()
+
+
+class AlertTest(models.Model):
+    """A test alert. It never becomes an `Alert`, so that nothing acts on it."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
+    title = models.TextField()
+    labels = models.JSONField()
+    receivers = ArrayField(models.TextField())
+    sent_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    sent_at = models.DateTimeField(db_index=True)
+    arrived_at = models.DateTimeField(null=True)
+    """When Alertmanager was first known to have it."""
+
+    @property
+    def is_over(self) -> bool:
+        return self.sent_at < timezone.now() - TEST_DURATION
