@@ -10,6 +10,7 @@ from registry.design.alerts.routes import Plan
 from .holding import REGISTRY_DOWN, build_registry_down, hold_while_down
 from .observed_rules import describe_sources, list_observed_rules
 from .outages import build_expression
+from .proof_rules import list_proof_rules
 from .recorded_metrics import RECENT_FAILURES, build_recent_failures, list_error_ratios, list_recorded_metrics
 from .subject import Subject
 from .variants import Variant, list_variants
@@ -41,6 +42,7 @@ def render_group(subject: Subject) -> Iterator[str]:
     rules = _list_recording_rules(subject, variants)
     for variant in variants:
         rules += (_build_alert_rule(variant, alert) for alert in variant.alerts)
+    rules += list_proof_rules(subject, variants)
     yield f'  - name: "{subject.slug}"\n    rules:\n'
     yield dump_yaml(rules, "      ")
 

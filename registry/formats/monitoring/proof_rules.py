@@ -1,0 +1,54 @@
+"""The rules that prove the others: series that say what is loaded, and the rule of test alerts."""
+
+import hashlib
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from registry.design.alerts.signals import CUSTOM
+
+from .subject import ObservedCalls, Subject
+from .variants import Variant
+from .writing import escape_template
+
+LOADED_RULES = "integration:rules:evaluated_at"
+"""Its value is the time, because the series of replaced rules linger for five minutes after a restart."""
+TEST_METRIC = "registry_test_alert"
+TEST_LABEL = "registry_test"
+TEST_LABELS = ("integration", "environment", "metric", "severity", "team", TEST_LABEL)
+TEST_ALERT = CUSTOM.alert
+"""Released routes only match the names that they know."""
+
+
+def list_proof_rules(subject: Subject, variants: Sequence[Variant]) -> Iterator[dict[str, Any]]:
+    for variant in variants:
+        # Not `environment`, which many servers add to all their series.
+        labels = {"integration": subject.slug, "only_in": variant.environment, "rollout": variant.labels.get("rollout")}
+        labels["rules_of"] = variant.subject.version
+        labels["hashes"] = " ".join(variant.plan.hash_alert(alert) for alert in variant.alerts)
+        labels["telemetry_hash"] = hash_telemetry(subject.observed)
+        labels = {name: text for name, text in labels.items() if text}
+        yield {"record": LOADED_RULES, "expr": "vector(time())", "labels": labels}
+    if variants[0].plan.routes:
+        yield _build_test_rule(subject)
+
+
+def hash_telemetry(observed: Sequence[ObservedCalls]) -> str:
+    """Return a hash of where the rules look for calls, or nothing if they only read the SDKs' reports."""
+    places = [
+        (calls.environment, calls.contract, calls.source.name, calls.source.label_filter, calls.selectors)
+        for calls in observed
+    ]
+    return hashlib.sha256(ascii(places).encode()).hexdigest()[:8] if places else ""
+
+
+def _build_test_rule(subject: Subject) -> dict[str, Any]:
+    return {
+        "alert": TEST_ALERT,
+        "expr": f"max by ({', '.join(TEST_LABELS)}) ({TEST_METRIC}{subject.selector})",
+        "labels": {"integration": subject.slug},
+        "annotations": {
+            "summary": f"Test alert of {escape_template(subject.name)}: nothing is broken",
+            "description": "Someone is checking who gets the alert about {{ $labels.metric }}. It ends by itself.",
+            "problem": subject.get_page_url("alerts/"),
+        },
+    }
