@@ -38,6 +38,7 @@ from registry.services.monitoring import (
     scenario_results,
     synthetic_runs,
 )
+from registry.services.monitoring.alerting import alertmanager_reading, rule_reading
 from registry.services.monitoring.disruptions import announcing
 from registry.services.monitoring.observations import comparing, past, reading
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
@@ -188,6 +189,13 @@ observe = define(
     "observe",
     for_each_server(reading.list_server_ids, read_and_compare, name="read_telemetry", budget_s=240),
     compare_without_telemetry,
+)
+read_alerting = define(
+    "read_alerting",
+    for_each_server(rule_reading.list_server_ids, rule_reading.read, name="read_rules", budget_s=120),
+    for_each_server(
+        alertmanager_reading.list_server_ids, alertmanager_reading.read, name="read_alertmanager", budget_s=120
+    ),
 )
 read_past_telemetry = define(
     "read_past_telemetry", for_each_server(past.list_due_servers, past.read_due, name="read_past", budget_s=290)

@@ -14,10 +14,10 @@ from api.query_params import MAX_UNPAGED
 from api.shapes import Shape, Text, Total
 from registry.access import permissions
 from registry.models import Alert
+from registry.services.accounts import alerting_tokens
 from registry.services.monitoring import alerts
 from registry.support.shortening import shorten
 
-MAX_ALERTS = 1_000
 NEVER = datetime(1, 1, 1, tzinfo=UTC)
 """What Alertmanager sends as the end of an alert that has none."""
 
@@ -35,6 +35,8 @@ class _Labels(Shape):
     """The slug of the environment."""
     severity: Text = ""
     """The severity."""
+    registry_test: Text = ""
+    """Marks a test alert, which is not stored."""
 
 
 class _Annotations(Shape):
@@ -70,7 +72,7 @@ class AlertmanagerMessage(Shape):
 
     model_config = ConfigDict(extra="ignore")
 
-    alerts: Annotated[list[AlertmanagerAlert], Field(max_length=MAX_ALERTS)]
+    alerts: list[AlertmanagerAlert]
     """The alerts of a group."""
 
 
@@ -125,6 +127,7 @@ class AlertWebhook(Endpoint):
         permissions.require_alert_reporter(by)
         received_alerts = bodies.parse_body(request, AlertmanagerMessage).alerts
         stored = alerts.receive([_convert_alert(alert) for alert in received_alerts], by=by)
+        alerting_tokens.record_use(alerting_tokens.Purpose.REPORTING, request.auth)
         return AlertsReceived(stored=stored, ignored=len(received_alerts) - stored)
 
 
@@ -152,4 +155,5 @@ def _convert_alert(alert: AlertmanagerAlert) -> alerts.AlertReport:
         summary=alert.annotations.summary,
         started_at=alert.starts_at,
         ended_at=max(alert.starts_at, alert.ends_at) if alert.status == "resolved" else None,
+        test_id=alert.labels.registry_test,
     )

@@ -9,7 +9,9 @@ from django.db import connection
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from registry.formats.monitoring.proof_rules import TEST_LABELS, TEST_METRIC
 from registry.models.live.instances import SILENT_AFTER
+from registry.models.monitoring.alerting import TEST_DURATION
 from registry.services.monitoring.waiting_letters import WAITING
 
 
@@ -27,6 +29,7 @@ class ContentCollector(Collector):
 
 
 SOURCE_LABELS = ("integration", "environment", "place")
+_TEST_COLUMNS = ", ".join(f"coalesce(labels ->> '{label}', '')" for label in TEST_LABELS)
 _RECENT_REPORTS = f"""registry_instancereport report
     JOIN registry_integration integration ON integration.id = report.integration_id
     JOIN registry_environment environment ON environment.id = report.environment_id
@@ -215,6 +218,12 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
         JOIN registry_environment environment ON environment.id = override.environment_id,
             jsonb_each(override.patch -> 'contracts') contract
         WHERE override.ended_at IS NULL AND contract.value #>> '{circuit_breaker,forced}' = 'open'""",
+    ),
+    TEST_METRIC: (
+        "Test alerts that were sent lately.",
+        TEST_LABELS,
+        f"""SELECT {_TEST_COLUMNS}, 1 FROM registry_alerttest
+        WHERE sent_at > now() - interval '{TEST_DURATION.total_seconds()} seconds'""",  # noqa: S608
     ),
     "registry_synthetic_check_up": (
         "Whether the last run of a synthetic check passed.",

@@ -16,6 +16,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
 from registry.formats import monitoring
 from registry.models import Environment
+from registry.services.accounts import alerting_tokens
 from registry.services.monitoring import designs
 from registry.support.errors import Invalid
 
@@ -117,6 +118,8 @@ class CombinedMonitoringFile(MonitoringFileEndpoint):
         `rendering` is `prometheus-rules`, `prometheus-rule-tests`, `prometheus-rule-resources`, `alertmanager`,
         `alertmanager-routes`, `alertmanager-config-resources`, `openslo` or `grafana`.
         """
+        if rendering in ("prometheus-rules", "prometheus-rule-resources"):
+            alerting_tokens.record_use(alerting_tokens.Purpose.FETCHING, request.auth)
         return self.answer(request, rendering)
 
 

@@ -26,9 +26,11 @@ from registry.models import (
     SyntheticCheck,
 )
 from registry.models.monitoring import measurements
+from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
+from registry.services.accounts import alerting_tokens
 from registry.services.live import board, pact_status, releases
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan
@@ -235,11 +237,16 @@ def _check_observed_use(integration: Integration) -> list[Check]:
 def _check_alerts(integration: Integration, environment: Environment) -> Check:
     alerts = Alert.objects.filter(integration=integration)
     firing = alerts.firing().filter(Q(environment=environment) | Q(environment__isnull=True))
-    names = list(dict.fromkeys(firing.values_list("name", flat=True)))
-    if names:
+    reported = firing.reported().filter(seen_at__gte=timezone.now() - REPEATED_WITHIN)
+    if names := dict.fromkeys(reported.values_list("name", flat=True)):
         return Check("alerts", "failed", f"Firing alerts: {', '.join(names)}.", "Resolve them first.")
-    if not alerts.exists():
+    if names := dict.fromkeys(firing.values_list("name", flat=True)):
+        text = f"Alertmanager has alerts that its webhook didn't report, so they don't count: {', '.join(names)}."
+        return Check("alerts", "not_checked", text)
+    if not alerts.reported().exists():
         return Check("alerts", "not_checked", "Alertmanager has not reported any alerts of this integration.")
+    if problems := alerting_tokens.list_problems(alerting_tokens.Purpose.REPORTING):
+        return Check("alerts", "not_checked", problems[0])
     return Check("alerts", "passed", f"No alerts are firing in {environment.name}.")
 
 

@@ -139,7 +139,7 @@ def _find_objection(rollout: Rollout, now: datetime) -> str:
     reports = _select_recent_reports(rollout.integration_id, rollout.environment_id, now)
     if refusing := reports.filter(refused_number=rollout.release.number).first():
         return f"{refusing.instance.name} refused the release: {refusing.refused_reason}"
-    alerts = Alert.objects.filter(integration=rollout.integration, environment=rollout.environment)
+    alerts = Alert.objects.against_releases().filter(integration=rollout.integration, environment=rollout.environment)
     alert = alerts.filter(severity=CRITICAL, started_at__gte=rollout.started_at).first()
     if alert and not was_failing_before(rollout.release):
         return f"The critical alert {alert.name} started."

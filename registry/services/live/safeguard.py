@@ -85,7 +85,7 @@ def was_failing_before(release: Release) -> bool:
 
 
 def _had_alert_before(release: Release) -> bool:
-    alerts = Alert.objects.filter(
+    alerts = Alert.objects.against_releases().filter(
         Q(environment=release.environment_id) | Q(environment__isnull=True),
         Q(severity=CRITICAL) | Q(name__in=FAILING_CALLS),
         Q(ended_at__gte=release.released_at - MIN_CALM_PERIOD)

@@ -1,4 +1,4 @@
-"""Alerts from Alertmanager's webhook."""
+"""Stores the alerts that Alertmanager sends, or that are read from it."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -9,8 +9,12 @@ from django.db.models import Exists, OuterRef, Subquery
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Alert, Environment, Integration, Person
+from registry.formats.monitoring.proof_rules import TEST_LABEL
+from registry.models import Alert, Alertmanager, AlertTest, Environment, Integration, Person
+from registry.models.monitoring.alerts import RETENTION
+from registry.services.audit import events
 from registry.services.live import safeguard
+from registry.support.errors import Conflict
 
 MAX_NAME_LENGTH = 300
 MAX_SUMMARY_LENGTH = 500
@@ -29,6 +33,8 @@ class AlertReport:
     summary: str
     started_at: datetime
     ended_at: datetime | None
+    silenced_until: datetime | None = None
+    test_id: str = ""
 
 
 def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
@@ -37,6 +43,45 @@ def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
     A critical alert that follows a release closely rolls it back, if the design record says so.
     """
     permissions.require_alert_reporter(by)
+    with transaction.atomic():
+        lock_alerts()
+        note_arrived_tests(alerts)
+        rows = build_rows(alerts)
+        save_rows(rows, "seen_at", "is_reported")
+    firing = Alert.objects.against_releases().firing().filter(pk__in=[row.pk for row in rows])
+    for alert in firing.order_by("started_at"):
+        safeguard.roll_back(alert)
+    return len(rows)
+
+
+@transaction.atomic
+def close(alert: Alert, *, by: Person) -> None:
+    """End an alert until it is heard of again."""
+    permissions.require_alert_handler(by)
+    alert = Alert.objects.select_for_update(no_key=True).get(pk=alert.pk)
+    if alert.ended_at:
+        raise Conflict("This alert has already ended.", "Reload the page.")
+    if alert.is_confirmed:
+        raise Conflict("Alertmanager says that this alert still fires.", "Repair its cause, or silence it there.")
+    alert.ended_at = max(alert.started_at, timezone.now())
+    alert.save(update_fields=("ended_at",))
+    details = {"alert": alert.name, "environment": alert.environment.slug if alert.environment else ""}
+    events.record_change("alert.closed", alert.integration, details, by=by)
+
+
+def lock_alerts() -> None:
+    """The webhook and a reading could both add the same alert, so they take turns."""
+    list(Alertmanager.objects.select_for_update(no_key=True).order_by("pk").values_list("pk"))
+
+
+def note_arrived_tests(alerts: Sequence[AlertReport]) -> None:
+    for test_id in {report.test_id for report in alerts} - {""}:
+        waiting = AlertTest.objects.filter(arrived_at=None, labels__contains={TEST_LABEL: test_id})
+        waiting.update(arrived_at=timezone.now())
+
+
+def build_rows(alerts: Sequence[AlertReport]) -> list[Alert]:
+    """Leave out test alerts, and those of no integration."""
     integrations = dict(
         Integration.objects.filter(slug__in={report.integration for report in alerts}).values_list("slug", "pk")
     )
@@ -45,7 +90,7 @@ def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
     )
     now = timezone.now()
     rows = {
-        (integrations[report.integration], report.fingerprint, report.started_at): Alert(
+        (integrations[report.integration], report.fingerprint, _round_down(report.started_at)): Alert(
             integration_id=integrations[report.integration],
             environment_id=environments.get(report.environment),
             fingerprint=report.fingerprint,
@@ -55,22 +100,33 @@ def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
             started_at=report.started_at,
             ended_at=report.ended_at,
             seen_at=now,
+            silenced_until=report.silenced_until,
         )
         for report in alerts
-        if report.integration in integrations
+        if report.integration in integrations and not report.test_id
     }
-    with transaction.atomic():
-        # Rows are always written in the same order, to avoid deadlocks between two reports.
-        Alert.objects.bulk_create(
-            [rows[key] for key in sorted(rows)],
-            update_conflicts=True,
-            unique_fields=("integration", "fingerprint", "started_at"),
-            update_fields=("environment", "name", "severity", "summary", "ended_at", "seen_at"),
-        )
-        _end_other_starts(list(rows.values()))
-    for alert in Alert.objects.firing().filter(pk__in=[row.pk for row in rows.values()]).order_by("started_at"):
-        safeguard.roll_back(alert)
-    return len(rows)
+    stored = Alert.objects.filter(integration__in=integrations.values(), fingerprint__in={key[1] for key in rows})
+    for integration_id, fingerprint, started_at in stored.values_list("integration", "fingerprint", "started_at"):
+        if row := rows.get((integration_id, fingerprint, _round_down(started_at))):
+            row.started_at = started_at
+            row.ended_at = row.ended_at and max(row.ended_at, started_at)
+    # Rows are always written in the same order, to avoid deadlocks between two reports.
+    return [rows[key] for key in sorted(rows)]
+
+
+def save_rows(rows: Sequence[Alert], *further_fields: str) -> None:
+    Alert.objects.bulk_create(
+        rows,
+        update_conflicts=True,
+        unique_fields=("integration", "fingerprint", "started_at"),
+        update_fields=("environment", "name", "severity", "summary", "ended_at", *further_fields),
+    )
+    _end_other_starts(rows)
+
+
+def _round_down(at: datetime) -> datetime:
+    """Alertmanager's API gives milliseconds, and its webhook more digits."""
+    return at.replace(microsecond=at.microsecond // 1_000 * 1_000)
 
 
 def _end_other_starts(alerts: Sequence[Alert]) -> None:
@@ -93,6 +149,7 @@ def _end_other_starts(alerts: Sequence[Alert]) -> None:
 
 def prune(*, at: datetime | None = None) -> int:
     """Delete alerts that are older than 90 days."""
+    AlertTest.objects.filter(sent_at__lt=(at or timezone.now()) - RETENTION).delete()
     deleted, _ = Alert.objects.outdated(at or timezone.now()).delete()
     return deleted
 

@@ -92,7 +92,7 @@ def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: 
 
 @pytest.mark.slow
 def test_scrape_does_not_query_dead_letter_tables(approved: Integration, client: Client) -> None:
-    with QueryLimit(27) as statements:
+    with QueryLimit(28) as statements:
         client.get("/metrics")
     sql = " ".join(statements)
     assert not re.search(r"registry_(deadletter|ledger)\b", sql)

@@ -1,0 +1,1 @@
+"""Whether signed alerts are loaded in Prometheus and routed in Alertmanager."""

@@ -1,0 +1,90 @@
+"""Stores and loads what Prometheus and Alertmanager have for each integration."""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from django.conf import settings
+
+from registry.formats.monitoring.routing_tree import LoadedRoute
+from registry.models import Alertmanager, Environment, Integration, LoadedRoutes, LoadedRules, RuleReading
+
+
+class RuleSet(NamedTuple):
+    """The loaded alerts of one version."""
+
+    environment: str
+    is_rolled_out: bool
+    version: str
+    hashes: list[str]
+    reads_telemetry: bool
+    has_current_telemetry: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Servers:
+    """The Prometheus and the Alertmanager that answer for one environment."""
+
+    prometheus: RuleReading | None
+    alertmanager: Alertmanager | None
+
+
+@dataclass(frozen=True, slots=True)
+class AlertEvidence:
+    servers: Servers
+    rule_sets: Sequence[RuleSet] = ()
+    own_routes: Sequence[LoadedRoute] = ()
+
+    @property
+    def routes(self) -> list[LoadedRoute]:
+        assert self.servers.alertmanager is not None
+        return [*map(LoadedRoute._make, self.servers.alertmanager.common_routes), *self.own_routes]
+
+
+def load_servers(environment: Environment) -> Servers:
+    """The files cover all environments, so production's servers stand in where an environment has no rules."""
+    readings = list(RuleReading.objects.select_related("server__environment"))
+    by_environment = {reading.server.environment: reading for reading in readings if reading.server}
+    candidates = [by_environment[place] for place in list_answering(environment, by_environment)]
+    if settings.PROMETHEUS_URL:
+        candidates += [reading for reading in readings if reading.server is None]
+    alertmanagers = {server.environment: server for server in Alertmanager.objects.select_related("environment")}
+    return Servers(
+        max(candidates, key=lambda reading: reading.has_rules, default=None),
+        next((alertmanagers[place] for place in list_answering(environment, alertmanagers)), None),
+    )
+
+
+def list_answering(environment: Environment | None, connected: Collection[Environment]) -> list[Environment]:
+    """Return the environment itself and then production, as far as they are connected."""
+    candidates = [place for place in connected if place == environment or place.is_production]
+    return sorted(candidates, key=lambda place: (place != environment, place.distance))
+
+
+def load_evidence(integration_ids: Collection[int], environment: Environment) -> dict[int, AlertEvidence]:
+    servers = load_servers(environment)
+    rules: dict[int, Any] = {}
+    routes: dict[int, Any] = {}
+    if servers.prometheus:
+        rule_rows = LoadedRules.objects.filter(reading=servers.prometheus, integration__in=integration_ids)
+        rules = dict(rule_rows.values_list("integration", "content"))
+    if servers.alertmanager:
+        route_rows = LoadedRoutes.objects.filter(alertmanager=servers.alertmanager, integration__in=integration_ids)
+        routes = dict(route_rows.values_list("integration", "content"))
+    return {
+        key: AlertEvidence(
+            servers, [*map(RuleSet._make, rules.get(key, ()))], [*map(LoadedRoute._make, routes.get(key, ()))]
+        )
+        for key in integration_ids
+    }
+
+
+def replace_contents(model: Any, contents: Mapping[str, Sequence[tuple[Any, ...]]], **server: object) -> None:
+    """Store what a server has, by the slugs of integrations. That rarely changes, so only differences are written."""
+    integrations = Integration.objects.filter(slug__in=contents).values_list("slug", "pk")
+    new = {key: [list(entry) for entry in contents[slug]] for slug, key in integrations}
+    rows = model.objects.filter(**server)
+    old = dict(rows.values_list("integration", "content"))
+    changed = [key for key in old | new if old.get(key) != new.get(key)]
+    rows.filter(integration__in=changed).delete()
+    model.objects.bulk_create(model(integration_id=key, content=new[key], **server) for key in changed if key in new)

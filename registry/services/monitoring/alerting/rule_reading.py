@@ -1,0 +1,118 @@
+"""Reads which rules a Prometheus evaluates. It takes four requests, for any number of integrations."""
+
+import re
+import time
+from collections import defaultdict
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from django.conf import settings
+from django.db import transaction
+from django.utils import timezone
+
+from registry.design.alerts.signals import SYNTHETIC_CHECK
+from registry.formats.monitoring.holding import REGISTRY_DOWN, REGISTRY_UP
+from registry.formats.monitoring.proof_rules import LOADED_RULES, hash_telemetry
+from registry.models import LoadedRules, RuleReading, TelemetryServer
+from registry.services import promql
+from registry.services.monitoring import designs
+from registry.services.monitoring.alerting.evidence import RuleSet, replace_contents
+from registry.telemetry.readings import Series
+
+FROM_SETTINGS = 0
+"""Stands for the Prometheus that PROMETHEUS_URL names."""
+UNKNOWN_RULES = RuleSet("", False, "", [], False, False)
+_MATCHER = re.compile(r'(\w+)\s*(?:=~|!~|!=|=)\s*"(?:[^"\\]|\\.)*"')
+
+
+def list_server_ids() -> list[int]:
+    keys = list(TelemetryServer.objects.values_list("pk", flat=True))
+    return [*keys, FROM_SETTINGS] if settings.PROMETHEUS_URL else keys
+
+
+def read(server_id: int) -> None:
+    servers = TelemetryServer.objects.filter(pk=server_id)
+    server = servers.select_related("environment").first()
+    if server is None and server_id != FROM_SETTINGS:
+        return
+    try:
+        rule_sets, columns = _fetch(server)
+    except (promql.ServerError, promql.QueryError) as error:
+        rule_sets, columns = None, {"problem": str(error)[:500]}
+    with transaction.atomic():
+        # Someone may have changed the connection meanwhile.
+        if server and not servers.select_for_update(no_key=True).filter(changed_at=server.changed_at):
+            return
+        reading, _ = RuleReading.objects.update_or_create(server=server, defaults=columns)
+        if rule_sets is not None:
+            replace_contents(LoadedRules, rule_sets, reading=reading)
+
+
+def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], dict[str, Any]]:
+    query: Callable[[str], list[Series]] = partial(promql.query_prometheus, timeout_s=promql.QUERY_TIMEOUT_S)
+    fetch: Callable[[str], Any] = promql.fetch_from_prometheus
+    if server:
+        client = promql.Client(server, time.time())
+        query, fetch = client.query, client.fetch
+    series = query(_build_query(server.label_filter if server else ""))
+    columns = {
+        "read_at": timezone.now(),
+        "problem": "",
+        "scrapes_registry": bool(query(f"max({REGISTRY_UP})")),
+        "has_alertmanager": _has_alertmanager(fetch),
+    }
+    rule_sets = _parse_rule_sets(series, server.environment.slug if server else "")
+    for slug in _list_groups_without_hashes(fetch):
+        rule_sets.setdefault(slug, [UNKNOWN_RULES])
+    return rule_sets, columns | {"has_rules": bool(rule_sets)}
+
+
+def _list_groups_without_hashes(fetch: Callable[[str], Any]) -> list[str]:
+    """Find the rules that releases up to 0.8.0 wrote, by an alert that each of their groups has."""
+    try:
+        groups = fetch(f"/api/v1/rules?type=alert&rule_name%5B%5D={SYNTHETIC_CHECK.alert}")["data"]["groups"]
+        return [group["name"] for group in groups if any(map(_is_from_old_release, group["rules"]))]
+    except (promql.ServerError, KeyError, TypeError):
+        return []
+
+
+def _is_from_old_release(rule: dict[str, Any]) -> bool:
+    return rule["name"] == SYNTHETIC_CHECK.alert and REGISTRY_DOWN not in rule["query"]
+
+
+def _build_query(label_filter: str) -> str:
+    """The series only has the filter's labels on a server that gathers several others and tells them apart."""
+    alternatives = [
+        f'({LOADED_RULES}{{{matcher[0]}}} or {LOADED_RULES}{{{matcher[1]}=""}})'
+        for matcher in _MATCHER.finditer(label_filter)
+    ]
+    return " and ".join(alternatives) or LOADED_RULES
+
+
+def _has_alertmanager(fetch: Callable[[str], Any]) -> bool | None:
+    try:
+        return bool(fetch("/api/v1/alertmanagers")["data"]["activeAlertmanagers"])
+    except (promql.ServerError, KeyError, TypeError):
+        return None
+
+
+def _parse_rule_sets(series: list[Series], environment: str) -> dict[str, list[RuleSet]]:
+    observed = designs.load_observed("", environment) if series else {}
+    evaluated_at: dict[str, float] = {}
+    rule_sets = defaultdict(list)
+    for labels, time_s in sorted(series, key=lambda sample: -sample[1]):
+        slug = labels.get("integration", "")
+        if evaluated_at.setdefault(slug, time_s) != time_s:
+            continue
+        telemetry_hash = labels.get("telemetry_hash", "")
+        rule_set = RuleSet(
+            environment=labels.get("only_in", ""),
+            is_rolled_out="rollout" in labels,
+            version=labels.get("rules_of", ""),
+            hashes=labels.get("hashes", "").split(),
+            reads_telemetry=bool(telemetry_hash),
+            has_current_telemetry=slug not in observed or telemetry_hash == hash_telemetry(observed[slug]),
+        )
+        rule_sets[slug].append(rule_set)
+    return {slug: sorted(own_sets) for slug, own_sets in rule_sets.items()}
