@@ -10,6 +10,7 @@ organisation with the rule for wording. Format 5 is that database after its upgr
 comment in Markdown, and a keyword that is marked as documentation. Format 6 is that database after its upgrade, with
 two tokens, a withheld text and a merged team. Its open review belongs to a change set, and its draft has an answer.
 Format 7 is that database after its upgrade, with a day of calls, a token without a pin, and one pinned to 0.7.0.
+Format 8 is that database after its upgrade, with whole calls, calls without settings, and the event of a restore.
 """
 
 import lzma
@@ -121,6 +122,7 @@ def restored(request, migrate_dump):
         (FORMATS[4], "45 events in 2 chains", "strict: True, token days: 45, 14 signatures, 8 releases"),
         (FORMATS[5], "60 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
         (FORMATS[6], "63 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+        (FORMATS[7], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
     ],
     ids=FORMAT_NAMES,
     indirect=["restored"],
@@ -135,7 +137,7 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4"], strict=True)),
+    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4"], strict=True)),
     ids=FORMAT_NAMES[1:],
     indirect=["restored"],
 )
@@ -207,4 +209,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 8)]
+    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 9)]

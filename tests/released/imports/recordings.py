@@ -21,6 +21,7 @@ COMMITS = {
     "0.5.0": "c67b8fe",
     "0.6.0": "50d9158",
     "0.7.0": "db38265",
+    "0.8.0": "7daa370",
 }
 RECORDING = FOLDER / "recording.json.xz"
 
