@@ -21,6 +21,7 @@ from .headings import parse_bare_heading, place_by_number
 from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
 from .phrases import parse_system
+from .printed_document import PrintedReader, is_printed
 from .suggestions import find_suggestions
 
 MAX_LENGTH = 2_000_000
@@ -54,6 +55,7 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     is_export = is_marked or _is_earlier_export(text)
     blocks = _split(lines)
     is_template = chapters.follows_template(_list_headings(blocks, with_bare=True), _list_headings(blocks))
+    is_template = is_template or is_printed(lines)
     name = chapters.find_name(mask_comments(text[:10_000]).split("\n"), _list_headings(blocks, with_bare=is_template))
     is_plain = not _list_headings(blocks) and not re.search(r"^\s*(?:```|\|)", text, re.MULTILINE)
     if not is_template and len(_list_headings(blocks)) <= MAX_HEADINGS_OF_PLAIN_TEXT:
@@ -128,7 +130,7 @@ def _read_fields(
 
     def read_without(doubtful_lines: Collection[int]) -> MarkdownReader:
         reworded = place_by_number(headings) if is_template else {}
-        reader = MarkdownReader(
+        reader = reader_class(
             lines, reworded, chapters.find_title(headings), is_template=is_template, is_export=is_export
         )
         reader.options = options
@@ -137,6 +139,7 @@ def _read_fields(
             reader.read_block(block)
         return reader
 
+    reader_class = PrintedReader if is_printed(lines) else MarkdownReader
     headings = _list_headings(blocks)
     joined_blocks = list(join_continued_values(blocks))
     first_reader = read_without(())

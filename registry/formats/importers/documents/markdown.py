@@ -68,6 +68,11 @@ class MarkdownReader(TableReader):
         self.further_responses: list[tuple[Values, Values]] = []
         """Of `200 / 201`, the second response with the first, whose body it gets."""
 
+    @property
+    def implies_values(self) -> bool:
+        """The registry's own exports state every value."""
+        return not self.is_export
+
     def finish(self, groups: Iterable[Group]) -> ImportResult:
         return self.report.finish(
             "markdown", self.build_document(self.report), title=self.name.replace(MARK, "").strip()[:200], groups=groups
@@ -79,8 +84,7 @@ class MarkdownReader(TableReader):
         document: Values = drop_empty(self.document)
         for contract in document.get("contracts", []):
             _resolve_delays(contract.get("policy", {}).get("retry", {}))
-        # The registry's own export has a label for every value.
-        if not self.is_export:
+        if self.implies_values:
             add_implied_values(document, report)
         return document
 

@@ -33,6 +33,7 @@ from .template import (
     split_row,
 )
 from .units import add_unit_of_label, has_own_remark
+from .upright_tables import LabeledCell, is_upright, list_cells
 from .windows import is_own_window, parse_window
 
 TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns"}
@@ -87,15 +88,18 @@ class TableReader(DocumentBuilder, ABC):
         elif known_count < 2 and place == self.place and self._has_labels(block):
             self._read_label_table(block, head)
         elif known_count and (self.contract or not target.startswith(("contract", "operation"))):
-            self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
+            self._read_items(block, head, place)
         else:
-            self.note_left_out(block.line, f"No table is expected here: {' | '.join(block.head)}")
-            self._read_rows(block, lambda line, cells: self.note_left_out(line, f"Not read: {_format_row(cells)}"))
+            self._leave_table(block, "No table is expected here")
         if not self.generated_lines.isdisjoint((block.line, *row_lines)):
             self.generated_lines.update(head_lines, row_lines)
         self.frames.append(Frame(head_lines, row_lines))
         if not self.is_template and not self.left_lines.isdisjoint(row_lines):
             self.doubtful_lines.add(block.line)
+
+    def _leave_table(self, block: Table, reason: str) -> None:
+        self.note_left_out(block.line, f"{reason}: {' | '.join(block.head)}")
+        self._read_rows(block, lambda line, cells: self.note_left_out(line, f"Not read: {_format_row(cells)}"))
 
     def _read_rows(self, block: Table, read_row: Callable[[int, Cells], None]) -> None:
         self.note_taken(block.line, self.get_target(), f"Table: {' | '.join(block.head)[:200]}")
@@ -219,6 +223,19 @@ class TableReader(DocumentBuilder, ABC):
 
     # Lists of items
 
+    def _read_items(self, block: Table, head: Cells, place: str) -> None:
+        if self.is_export or not is_upright(block, place, TABLES[place][1]):
+            self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
+            return
+        cells = list_cells(block, place)
+        name = next(
+            (cell.raw for cell in cells if cell.column in NAMING_COLUMNS and cell.column in TABLES[place][1]), ""
+        )
+        if NOTHING.fullmatch(name) or self.is_blank(name) or PLACEHOLDER.search(name):
+            self._leave_table(block, "This table has its labels in the first column, but doesn't name one item")
+        else:
+            self._read_item(block.line, cells, place)
+
     def _read_split_row(self, line: int, head: Cells, cells: Cells, place: str) -> None:
         for column, raw in zip(head, cells, strict=False):
             if column in NAMING_COLUMNS and (self.is_blank(raw) or PLACEHOLDER.search(raw)):
@@ -229,16 +246,44 @@ class TableReader(DocumentBuilder, ABC):
                     self.note_left_out(line, message)
                 return
         for row_cells in split_row(place, head, cells):
-            self._read_item_row(line, head, row_cells, place)
+            self._read_item(line, [LabeledCell(line, *cell) for cell in zip(head, row_cells, strict=False)], place)
 
-    def _read_item_row(self, line: int, head: Cells, cells: Cells, place: str) -> None:
-        target, columns = TABLES[place]
+    def _read_item(self, first_line: int, labeled_cells: list[LabeledCell], place: str) -> None:
+        target, _ = TABLES[place]
+        item, lines_by_field = self._read_cells(labeled_cells, place)
+        if place == "errors" and self.can_ask and not self.is_export:
+            move_remark_to_notes(item)
+        if place == "base urls" and item.get("environment") and item.get("url"):
+            self.report.stated_urls.add(item["url"])
+        values_by_line: dict[int, Values] = {cell.line: {} for cell in labeled_cells}
+        for field, value in item.items():
+            line = lines_by_field.get(field, first_line)
+            values_by_line.setdefault(line, {})[field] = value
+            self.values_by_line.append((line, field, value))
+        cells = [cell.raw for cell in labeled_cells]
+        dashed = any(cell.strip() for cell in cells) and all(NOTHING.fullmatch(cell) for cell in cells)
+        if item or (dashed and self.is_export):
+            *holders, last = target.split(".")
+            holder = self.resolve_part(".".join(holders)) if holders else self.document
+            holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
+            for line, values in values_by_line.items():
+                self.note_live(line, target, item, values)
+                self.taken_lines.add(line)
+            if has_remark(place, item) and not self.is_export:
+                self.places[-1].word_lines.extend(values_by_line)
+            self.note_taken(first_line, target, _format_row(cells)[:300])
+        elif all(NOTHING.fullmatch(cell) for cell in cells):
+            self.note_taken(first_line, target, "An empty row.")
+
+    def _read_cells(self, cells: list[LabeledCell], place: str) -> tuple[Values, dict[str, int]]:
+        """Return an item, and the line of each of its fields."""
         item: Values = {}
+        lines_by_field: dict[str, int] = {}
         own_action = ""
-        for column, raw in zip(head, cells, strict=False):
+        for line, column, raw in cells:
             if NOTHING.fullmatch(raw):
                 continue
-            parser = columns.get(column)
+            parser = self.find_column_parser(place, column)
             if self.is_blank(raw):
                 self.note_blank(line, f"{column.capitalize()} still has a placeholder: {strip_markdown(raw)}")
             elif parser is None:
@@ -248,24 +293,13 @@ class TableReader(DocumentBuilder, ABC):
                 self.note_blank(line, f"The action was not recognized and is kept as a note: {own_action}")
             elif (values := self.read(line, column.capitalize(), raw, parser)) is not None:
                 item |= values
+                lines_by_field |= dict.fromkeys(values, line)
         if own_action:
             item["notes"] = " — ".join(filter(None, (own_action, item.get("notes"))))
-        if place == "errors" and self.can_ask and not self.is_export:
-            move_remark_to_notes(item)
-        if place == "base urls" and item.get("environment") and item.get("url"):
-            self.report.stated_urls.add(item["url"])
-        self.values_by_line += [(line, field, value) for field, value in item.items()]
-        dashed = any(cell.strip() for cell in cells) and all(NOTHING.fullmatch(cell) for cell in cells)
-        if item or (dashed and self.is_export):
-            *holders, last = target.split(".")
-            holder = self.resolve_part(".".join(holders)) if holders else self.document
-            holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
-            self.note_live(line, target, item, item)
-            if has_remark(place, item) and not self.is_export:
-                self.places[-1].word_lines.append(line)
-            self.note_taken(line, target, _format_row(cells)[:300])
-        elif all(NOTHING.fullmatch(cell) for cell in cells):
-            self.note_taken(line, target, "An empty row.")
+        return item, lines_by_field
+
+    def find_column_parser(self, place: str, column: str) -> ValueParser | None:
+        return TABLES[place][1].get(column)
 
 
 def _format_row(cells: Iterable[str]) -> str:

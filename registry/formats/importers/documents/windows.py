@@ -9,6 +9,11 @@ from .blocks import to_short_text
 
 DAY_SECONDS = 86_400
 _WINDOW_FILLER = re.compile(r"(?i)\b(?:sliding|rolling|fixed|window|calendar|utc|per|every|each|an?|one)\b|[/()-]|, ")
+_AROUND_LENGTH = re.compile(
+    r"(?i)^(?:(?:measured|counted|averaged) )?(?:(?:in|over|within|during|across) )?(?:the )?"
+    r"(?:(?:last|past|previous|preceding|trailing|current|any|bursts?(?: of)?) )?"
+    r"| (?:bursts?|peak|spike|periods?|intervals?|buckets?|windows|average|sustained|time ?frame)$"
+)
 _ALGORITHM = re.compile(
     r"\b(?:(?:using|via|with|as) (?:an? |the )?)?"
     r"(?:(?:token|leaky|leaking)[ -]?bucket|gcra|generic cell rate|algorithm:?|(?:clock|calendar)[ -]aligned"
@@ -37,6 +42,7 @@ _SEPARATOR = re.compile(r"[()\[\];—–]|[,.:](?!\d)| - ")
 def parse_window(raw: str) -> list[Fraction]:
     """Return the possible lengths in seconds of `60s sliding`, `per minute` or `daily`, or none."""
     text = " ".join(_WINDOW_FILLER.sub(" ", to_short_text(raw)).split())
+    text = _AROUND_LENGTH.sub("", text)
     text = re.sub("(?i)^PT?(?=[0-9])|ly$", "", re.sub("(?i)daily", "day", text)).lower()
     return [length for length, _ in parse_lengths(text) or parse_lengths(f"1 {text}") or parse_lengths(f"{text} s")]
 

@@ -162,11 +162,19 @@ OWN_WINDOWS = {
     "Requests per minute": (
         *("60s token bucket", "Leaky bucket, 1 min", "60s (sliding window log)", "1 minute (60s)", "token bucket"),
         *("60s, resets every minute", "per minute; resets at the top of the minute", "60s (GCRA)"),
+        *("last 60 seconds", "over the past minute", "in any 60-second period", "trailing 1 min", "60s interval"),
     ),
-    "Burst limit": ("1s using a token-bucket algorithm", "1s, refilled continuously"),
+    "Burst limit": (
+        "1s using a token-bucket algorithm",
+        "1s, refilled continuously",
+        "1s burst",
+        "1 second (burst)",
+        "last second",
+    ),
     "Daily quota": (
         *("24h (resets at midnight UTC)", "day, reset 02:00 Europe/Berlin", "Resets daily at 5 am UTC+1"),
         *("24 hours from midnight", "calendar day (00:00–23:59 CET)", "resets at midnight Pacific Time"),
+        *("last 24 hours", "24h period"),
     ),
 }
 RESTRICTIONS = (
