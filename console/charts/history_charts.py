@@ -124,8 +124,8 @@ def _build_latency_heading(
         start = reading.starts_at - timedelta(seconds=30)
         calls = history.load_calls(integration.pk, start, timezone.now()).get(environment.pk)
         if calls and any(calls.buckets):
-            traffic = calls.traffic
-            return {"current": f"p99 {traffic['p99_ms']:,} ms", "detail": f"p50 {traffic['p50_ms']:,} ms"}
+            ranges = calls.latency_ranges
+            return {"current": f"p99 {ranges['p99_ms']}", "detail": f"p50 {ranges['p50_ms']}"}
     return {"current": "Not known"}
 
 
@@ -163,6 +163,7 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
                 "times": [at.timestamp() for at in values_by_time],
                 "step": period.step_seconds,
                 "series": {name: [values[name] for values in values_by_time.values()] for name in MEASURES},
+                "ranges": list(series.ranges_by_time.values()),
                 "labels": {name: label for chart in CHARTS.values() for name, label in chart.lines.items()},
                 "sources": series.sources,
                 "levels": _get_levels(sla),
@@ -171,8 +172,12 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
         )
     measured = {name for values in values_by_time.values() for name, value in values.items() if value is not None}
     headings = {name: f"{label} ({chart.unit})" for chart in CHARTS.values() for name, label in chart.lines.items()}
+    headings |= {name: f"Latency {label}" for name, label in CHARTS["latency"].lines.items()}
     columns = {name: heading for name, heading in headings.items() if name in measured}
-    rows = [(at, [values[name] for name in columns]) for at, values in reversed(values_by_time.items())]
+    rows = []
+    for at, values in reversed(values_by_time.items()):
+        figures = values | series.ranges_by_time[at]
+        rows.append((at, [figures[name] for name in columns]))
     context = subject.build_head_context(integration, by=by, tab="overview") | {
         "periods": PERIODS,
         "period": period_name,

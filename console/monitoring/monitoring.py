@@ -20,13 +20,14 @@ CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webh
 COLUMNS = {
     "count": ("Calls in the last hour", ""),
     "failed": ("Of these, failed", ""),
-    "p50_ms": ("Latency p50", "ms"),
-    "p99_ms": ("Latency p99", "ms"),
+    "p50_ms": ("Latency p50", None),
+    "p99_ms": ("Latency p99", None),
     "budget_percent": ("Error budget left", "%"),
     "open_breakers": ("Open breakers", ""),
     "consumer_lag": ("Consumer lag", ""),
     "dead_letters": ("Dead letters", ""),
 }
+"""Each heading and unit. None is for a value in words."""
 
 
 def build_context(request: PageRequest, integration: Integration) -> dict[str, Any]:
@@ -64,7 +65,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     }
 
 
-def _build_table(values_by_environment: dict[Environment, history.Values]) -> dict[str, Any]:
+def _build_table(values_by_environment: dict[Environment, history.Figures]) -> dict[str, Any]:
     """Leave out the environments and columns without any value."""
     measured = {
         environment: values

@@ -7,6 +7,8 @@ from registry.design.record.durations import format_ms
 
 from .summary import Range, Summary
 
+NARROW_RANGE = 1.1
+
 
 def format_rough(number: float) -> str:
     """Format a number with two significant digits."""
@@ -28,11 +30,21 @@ def format_count_range(fewest: int, most: int) -> str:
     return f"{fewest:,} to {most:,}" if fewest else f"at most {most:,}"
 
 
+def format_percentile(percentile: Range) -> str:
+    """Give the bounds, unless they are so close that the estimate says as much."""
+    low = format_ms(round(percentile.low))
+    if percentile.high == math.inf:
+        return f"above {low}"
+    high = format_ms(math.ceil(percentile.high))
+    if not percentile.low:
+        return f"at most {high}"
+    if percentile.high > NARROW_RANGE * percentile.low:
+        return f"{low} to {high}"
+    return f"about {format_ms(int(percentile.likely))}"
+
+
 def format_p99(p99: Range) -> str:
-    if p99.high == math.inf:
-        return f"p99 above {format_ms(round(p99.low))}"
-    bounds = f"between {format_ms(round(p99.low))} and {format_ms(round(p99.high))}"
-    return f"p99 about {format_rough_ms(p99.likely)} ({bounds})"
+    return f"p99 {format_percentile(p99)}"
 
 
 def format_period(seconds: float) -> str:

@@ -44,6 +44,8 @@
     const values = measures.map((measure) => {
       const value = health.series[measure][index];
       const prefix = measures.length > 1 ? `${health.labels[measure]} ` : "";
+      const range = health.ranges[index]?.[measure];
+      if (range) return prefix + range;
       const unit = value === 1 ? figure.dataset.unit.replace(/^(\w{3,})s\b/, "$1") : figure.dataset.unit;
       return prefix + (value === null || value === undefined ? "–" : `${numbers.format(value)} ${unit}`);
     });

@@ -1,22 +1,26 @@
 """The calls of an integration in any period, whichever source counted them. The cost is the same for any fleet."""
 
+import math
 from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
-from itertools import accumulate, chain, product
+from itertools import chain, product
 
-from django.db.models import Count, Exists, F, OuterRef, Q, QuerySet
+from django.db.models import Count, Exists, F, FloatField, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.telemetry.current import SDK
+from registry.telemetry.percentiles import estimate_percentile
 from registry.telemetry.reported import read_minutes
-from registry.telemetry.wording import format_period
+from registry.telemetry.summary import Range
+from registry.telemetry.wording import format_percentile, format_period
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
 from ..live.releases import Release
+from ..sql import Sql
 from . import minutes
 from .health import SAMPLED_WITHIN
 from .health_points import RETENTION_BY_STEP, HealthPoint, round_down
@@ -33,7 +37,21 @@ MEASURES = (
     "consumer_lag",
     "dead_letters",
 )
+PERCENTILES = {"p50_ms": 50, "p99_ms": 99}
 Values = dict[str, float | None]
+Figures = dict[str, float | str | None]
+"""Values with the percentiles in words."""
+# SDKs report their slowest success. Of failures, and of the calls of older SDKs, only the bucket is known.
+_SLOWEST_OF_DAYS = f"""
+    SELECT max(greatest(slowest_success_ms, longest_open_ms, (
+        SELECT max(coalesce(high, 'Infinity'))
+        FROM unnest(ARRAY{list(LATENCY_BUCKETS_MS)}::float[], failure_latency,
+            days.latency[:{len(LATENCY_BUCKETS_MS) + 1}]) AS bucket (high, failed, older)
+        WHERE bucket.failed > 0 OR older > 0
+    )))
+    FROM registry_trafficday days WHERE days.integration_id = {{}} AND days.environment_id = {{}}
+        AND day BETWEEN ({{}} AT TIME ZONE 'UTC')::date AND ({{}} AT TIME ZONE 'UTC')::date
+"""  # noqa: S608
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +59,8 @@ class History:
     values_by_time: dict[datetime, Values]
     sources: list[str]
     """Where the calls come from."""
+    ranges_by_time: dict[datetime, dict[str, str]]
+    """The percentiles in words. Their values are only estimates."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +88,9 @@ class Calls:
     failed: int | None
     """None if calls may have failed unseen."""
     buckets: list[int]
+    sum_ms: int = 0
+    slowest_ms: float = math.inf
+    """No call of those days took longer."""
 
     @property
     def length(self) -> str:
@@ -79,21 +102,26 @@ class Calls:
         if self.count and self.failed is not None:
             # The totals of telemetry are rounded, so that failures can be one ahead.
             error_percent = round(100 * min(self.failed, self.count) / self.count, 2)
-        return {
-            "calls": round(60 * self.count / self.seconds, 1),
-            "error_percent": error_percent,
-            "p50_ms": estimate_percentile(self.buckets, 50),
-            "p99_ms": estimate_percentile(self.buckets, 99),
-        }
+        values: Values = {"calls": round(60 * self.count / self.seconds, 1), "error_percent": error_percent}
+        estimates = {name: round(percentile.likely) for name, percentile in self.percentiles.items()}
+        return values | {name: estimates.get(name) for name in PERCENTILES}
 
     @property
-    def latency_bounds(self) -> dict[str, int]:
-        """The upper ends of the percentiles' buckets. Telemetry has other buckets, so a value within one is a guess."""
-        bounds = {}
-        for name in ("p50_ms", "p99_ms"):
-            if self.source != SDK and (ms := self.traffic[name]) is not None:
-                bounds[name] = min(limit for limit in LATENCY_BUCKETS_MS if limit >= ms)
-        return bounds
+    def percentiles(self) -> dict[str, Range]:
+        percentiles = {}
+        for name, percent in PERCENTILES.items():
+            if estimate := estimate_percentile(LATENCY_BUCKETS_MS, self.buckets, percent, self.sum_ms, self.slowest_ms):
+                percentiles[name] = estimate
+        return percentiles
+
+    @property
+    def latency_ranges(self) -> dict[str, str]:
+        """The percentiles in words. Telemetry has other buckets, so of its calls only the upper bound is known."""
+        ranges = {}
+        for name, percentile in self.percentiles.items():
+            low = percentile.low if self.source == SDK or percentile.high == math.inf else 0
+            ranges[name] = format_percentile(Range(low=low, likely=percentile.likely, high=percentile.high))
+        return ranges
 
 
 def load_calls(integration_id: int, start: datetime, end: datetime, step_seconds: int = 60) -> dict[int, Calls | None]:
@@ -131,7 +159,7 @@ def load_budgets(integration: Integration, allowed_share: Decimal | None) -> dic
     return {point.environment_id: point.compute_budget_left(allowed_share) for point in latest}
 
 
-def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> dict[Environment, Values]:
+def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> dict[Environment, Figures]:
     """Return the calls of the last hour and the latest other values, for all environments in their order."""
     now = timezone.now()
     environments = list(Environment.objects.all())
@@ -142,9 +170,10 @@ def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> d
     recent_points = list(_select_points(integration.pk, 60).filter(starts_at__gte=now - SAMPLED_WITHIN))
     values_by_environment = {}
     for environment in environments:
-        values: Values = {"budget_percent": budgets.get(environment.pk)}
+        values: Figures = {"budget_percent": budgets.get(environment.pk)}
         if calls := sampled.get(environment.pk):
             values |= calls.traffic | {"count": calls.count, "failed": calls.failed}
+            values |= calls.latency_ranges
         last_hour = list(chain.from_iterable(reported[integration.pk, environment.pk].values()))
         if last_hour and (calls is None or calls.source == SDK):
             # Samples lack the first calls after a pause.
@@ -168,14 +197,16 @@ def load(integration: Integration, environment: Environment, period: Period, all
     points = _select_points(integration.pk, period.step_seconds).filter(environment=environment)
     points = points.filter(starts_at__range=(starts[0] - step, last_start))
     points_by_start = {point.starts_at: point for point in points}
-    values_by_time = {
-        start: _compute_values(points_by_start.get(start), points_by_start.get(start - step), allowed_share)
-        for start in starts
-    }
+    values_by_time, ranges_by_time = {}, {}
+    for start in starts:
+        point = points_by_start.get(start)
+        calls = _find_calls(point, points_by_start.get(start - step)) if point else None
+        values_by_time[start] = _compute_values(point, calls, allowed_share)
+        ranges_by_time[start] = calls.latency_ranges if calls else {}
     sources_by_time = {point.starts_at: point.source or SDK for point in points if point.calls is not None}
     if period.step_seconds == 60:
         _fill_gaps(values_by_time, sources_by_time, minutes.load(integration.pk, environment.pk))
-    return History(values_by_time, sorted(set(sources_by_time.values())))
+    return History(values_by_time, sorted(set(sources_by_time.values())), ranges_by_time)
 
 
 def _fill_gaps(
@@ -210,7 +241,13 @@ def _select_points(integration_id: int, step_seconds: int) -> QuerySet[HealthPoi
     points = HealthPoint.objects.filter(integration=integration_id)
     earlier = points.filter(environment=OuterRef("environment"), sampled_at__lt=OuterRef("starts_at"), calls__gt=0)
     is_first = Q(calls=F("month_calls"), calls__gt=0) & ~Exists(earlier)
-    return points.filter(step_seconds=step_seconds).annotate(is_first=is_first).order_by("starts_at")
+    earliest = F("starts_at") - timedelta(seconds=step_seconds)
+    slowest_ms = Sql(_SLOWEST_OF_DAYS, "integration", "environment", earliest, "sampled_at", output_field=FloatField())
+    return (
+        points.filter(step_seconds=step_seconds)
+        .annotate(is_first=is_first, slowest_ms=slowest_ms)
+        .order_by("starts_at")
+    )
 
 
 def _build_zero_before(point: HealthPoint) -> HealthPoint:
@@ -218,13 +255,17 @@ def _build_zero_before(point: HealthPoint) -> HealthPoint:
     return HealthPoint(sampled_at=sampled_at, calls=0, source=point.source, latency=[0] * len(point.latency or ()))
 
 
-def _compute_values(point: HealthPoint | None, previous: HealthPoint | None, allowed_share: Decimal | None) -> Values:
+def _find_calls(point: HealthPoint, previous: HealthPoint | None) -> Calls | None:
+    if vars(point)["is_first"]:
+        previous = _build_zero_before(point)
+    return _subtract([previous, point]) if previous else None
+
+
+def _compute_values(point: HealthPoint | None, calls: Calls | None, allowed_share: Decimal | None) -> Values:
     values: Values = dict.fromkeys(MEASURES)
     if point is None:
         return values
-    if vars(point)["is_first"]:
-        previous = _build_zero_before(point)
-    if previous and (calls := _subtract([previous, point])):
+    if calls:
         values |= calls.traffic
     return values | {
         "budget_percent": point.compute_budget_left(allowed_share),
@@ -243,22 +284,10 @@ def _subtract(points: list[HealthPoint]) -> Calls | None:
     failed = None
     if not any(point.is_uncertain for point in later):
         failed = (last.failed or 0) - (first.failed or 0)
+    totals = zip(last.latency or [], first.latency or [], strict=False)
+    growth = [max(total - earlier_total, 0) for total, earlier_total in totals]
     # After the buckets comes the sum of the durations.
-    totals = zip((last.latency or [])[: len(LATENCY_BUCKETS_MS) + 1], first.latency or [], strict=False)
-    buckets = [max(total - earlier_total, 0) for total, earlier_total in totals]
+    buckets, sum_ms = growth[: len(LATENCY_BUCKETS_MS) + 1], sum(growth[len(LATENCY_BUCKETS_MS) + 1 :])
+    slowest_ms = math.inf if last.source else max(vars(point)["slowest_ms"] or math.inf for point in later)
     seconds = (last.sampled_at - first.sampled_at).total_seconds()
-    return Calls(last.source or SDK, seconds, last.calls - first.calls, failed, buckets)
-
-
-def estimate_percentile(buckets: list[int], percent: int) -> int | None:
-    """Estimate a percentile as Prometheus does: calls are spread evenly within their bucket."""
-    total = sum(buckets)
-    if not total:
-        return None
-    rank = total * percent / 100
-    limits = (0, *LATENCY_BUCKETS_MS)
-    bucket = next(index for index, count in enumerate(accumulate(buckets)) if count >= rank)
-    if bucket == len(LATENCY_BUCKETS_MS):
-        return LATENCY_BUCKETS_MS[-1]
-    faster_calls = sum(buckets[:bucket])
-    return round(limits[bucket] + (limits[bucket + 1] - limits[bucket]) * (rank - faster_calls) / buckets[bucket])
+    return Calls(last.source or SDK, seconds, last.calls - first.calls, failed, buckets, sum_ms, slowest_ms)

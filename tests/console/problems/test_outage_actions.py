@@ -1,6 +1,5 @@
 """What an outage says about its actions is judged by the calls that the test's own service made."""
 
-import re
 from collections import Counter
 from datetime import timedelta
 
@@ -126,12 +125,11 @@ def test_ending_the_override_that_causes_failures_comes_first(service, approved,
     assert list_actions(oncall)[0] == "End override"
 
 
-@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, range(500, 1_001)), (7, range(25, 51))])
+@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, "500 ms to 1 s"), (7, "25 ms to 50 ms")])
 def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99_range):
     service.run(1, good=240, slow=240)
     service.run(fast_minutes, good=240)
-    [p99_ms] = re.findall(r"Latency p99 (\d+) ms", text(sign_in(oncall).get(OVERVIEW)))
-    assert int(p99_ms) in p99_range
+    assert f"Latency p99 {p99_range}" in text(sign_in(oncall).get(OVERVIEW))
 
 
 class TestPaging:

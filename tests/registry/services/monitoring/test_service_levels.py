@@ -1,12 +1,13 @@
 """Latency and the error budget, from snapshots of the traffic totals."""
 
+from bisect import bisect_left
 from datetime import datetime, timedelta
 from decimal import Decimal
 
 import pytest
 from django.utils import timezone
 
-from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS, Counters, WholeCalls
 from registry.models import Integration, TrafficSnapshot, TrafficTotal
 from registry.models.monitoring import history
 from registry.services.monitoring import sampling
@@ -53,7 +54,8 @@ def test_error_budget_covers_a_month_and_latency_the_last_hour(approved: Integra
         assert history.load_budgets(approved, allowed_share) == {production_id: budget_left}
     calls = history.load_calls(approved.pk, now - timedelta(hours=1), now)[production_id]
     # 1,900 of the last 2,000 calls took 50 to 100 ms, the others 500 to 1,000 ms.
-    assert calls and (calls.traffic["p50_ms"], calls.traffic["p99_ms"]) == (76, 900)
+    assert calls and (calls.traffic["p50_ms"], calls.traffic["p99_ms"]) == (76, 500)
+    assert calls.latency_ranges == {"p50_ms": "50 ms to 100 ms", "p99_ms": "500 ms to 1 s"}
 
 
 def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
@@ -73,9 +75,28 @@ def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
 
 
 @pytest.mark.parametrize(
-    ("counts", "percent", "ms"),
-    [([], 50, None), ([10], 50, 2), ([0] * 12 + [5], 99, 30_000), ([5, 5], 100, 10)],
-    ids=["none", "first bucket", "beyond the last", "last call"],
+    ("ms", "has_failed", "p99"),
+    [
+        (3, False, "at most 3 ms"),
+        (5_100, False, "about 5099 ms"),
+        (12_000, False, "10 s to 12 s"),
+        (12_000, True, "10 s to 30 s"),
+        (45_000, True, "above 30 s"),
+    ],
 )
-def test_percentiles_are_estimated_within_a_bucket(counts: list[int], percent: int, ms: int | None) -> None:
-    assert history.estimate_percentile(counts, percent) == ms
+def test_a_percentile_ends_at_the_slowest_known_call(
+    approved: Integration, ms: int, has_failed: bool, p99: str
+) -> None:
+    no_calls = [0] * (len(LATENCY_BUCKETS_MS) + 1)
+    buckets = list(no_calls)
+    buckets[bisect_left(LATENCY_BUCKETS_MS, ms)] = 100
+    whole = WholeCalls(successes=buckets, failures=no_calls, slowest_success_ms=ms)
+    if has_failed:
+        whole = WholeCalls(successes=no_calls, failures=buckets)
+    now = timezone.now()
+    counters = Counters(100, 100 * has_failed, latency=(*buckets, 100 * ms), whole_calls=whole)
+    send_report(at=now, started_at=now, counters={"payments-api": counters})
+    sampling.sample(at=now)
+    [calls] = history.load_calls(approved.pk, now - timedelta(minutes=5), now).values()
+    assert calls and calls.latency_ranges["p99_ms"] == p99
+    assert 0.9 * ms < calls.percentiles["p99_ms"].likely <= ms

@@ -83,13 +83,13 @@ def test_differences_show_both_values_and_are_announced_once(cora):
         observe(Calls(per_minute=500, failure_share=0.02, shares=SLOW))
         assert list_entries("different", "title", "designed", "observed") == [
             ("Error level missed", "at most 1 % errors, 99 % available", "2 % of calls failed"),
-            ("Latency level missed", "p99 1 s", "p99 about 3.3 s (between 2.5 s and 5 s)"),
+            ("Latency level missed", "p99 1 s", "p99 2.5 s to 5 s"),
             ("Load near the limit", "600 a minute", "up to 500 a minute from one instance"),
             ("Load above the expected", "120 a minute", "500 a minute"),
             (
                 "Timeout below the measured p99",
                 "attempt timeout 2 s, read timeout 2 s",
-                "p99 about 3.3 s (between 2.5 s and 5 s)",
+                "p99 2.5 s to 5 s",
             ),
         ]
         comparing.compare(at=timezone.now() + timedelta(days=8))
@@ -264,7 +264,7 @@ def test_charts_budget_and_release_check_follow_the_telemetry(approved, producti
     hour = history.load(approved, production, history.PERIODS["hour"], None)
     assert hour.sources == ["OpenTelemetry HTTP client"]
     last = [values for values in hour.values_by_time.values() if values["calls"]][-1]
-    assert (last["calls"], last["error_percent"], last["p99_ms"]) == pytest.approx((100, 50, 235), rel=0.1)
+    assert (last["calls"], last["error_percent"], last["p99_ms"]) == pytest.approx((100, 50, 100), rel=0.1)
     assert HealthPoint.objects.latest("sampled_at").month_failed == pytest.approx(203, abs=2), (
         "fractions of failures add up"
     )
@@ -309,7 +309,7 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
         [20, 0], abs=1
     )
     after = history.load_around(release)[1]
-    assert after and after.latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
+    assert after and after.latency_ranges == {"p50_ms": "at most 100 ms", "p99_ms": "at most 250 ms"}
 
 
 @pytest.mark.programs
