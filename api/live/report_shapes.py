@@ -59,7 +59,7 @@ class WholeCallsReport(Shape):
     cancelled: Total = 0
     """Calls that their caller cancelled. They are not among `calls`."""
     own_timeouts: Total = 0
-    """Calls that the service's own timeout ended, and not a signed one."""
+    """Calls without an answer of which the service's own timeout ended an attempt, or whose body it cut."""
     own_timeout_ms: Total | None = None
     """The service's own timeout that ended a call lately, or else that of its latest call."""
 

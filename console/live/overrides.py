@@ -1,5 +1,6 @@
 """Overrides: the forms that start one, and the page on which it is ended and reviewed."""
 
+import math
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -38,7 +39,7 @@ from registry.services.live.plans.state import (
     Action,
     Step,
 )
-from registry.services.monitoring import effects, own_timeouts
+from registry.services.monitoring import effects, reported_timeouts
 from registry.support.errors import DomainError
 
 MAX_WAIT_S = 3_600
@@ -76,7 +77,7 @@ class WaitForm(EmergencyForm):
 class Words(NamedTuple):
     action: str
     effect: str
-    done: str
+    done: str | Callable[[form_pages.FormData], str]
 
 
 class OverrideForm(ReasonForm):
@@ -182,17 +183,22 @@ def close_breaker(request: PageRequest, slug: str) -> HttpResponse:
 def wait_longer(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     effect = "Shorter timeouts rise to this, so callers stay busy longer. An open breaker closes after its next trials."
-    limits = []
-    for (_, environment_id, contract), own in sorted(own_timeouts.load([integration.pk]).items()):
-        if environment_id == before.environment_id:
-            limits.append(
-                f"This can't help calls of {contract} beyond the service's own timeout of {format_ms(own.timeout_ms)}."
-            )
-    words = Words(
-        "Wait longer",
-        " ".join([*limits, effect]),
-        " ".join([*limits, "The signed timeouts are longer" if limits else "Calls wait longer"]),
-    )
+    reported = sorted(reported_timeouts.load([integration.pk]).items())
+
+    def list_limits(chosen_contract: str = "", wait_ms: float = math.inf) -> list[str]:
+        limits = []
+        for (_, environment_id, contract), timeouts in reported:
+            own_ms = timeouts.ending_own_ms or timeouts.own_ms or math.inf
+            if environment_id == before.environment_id and chosen_contract in ("", contract) and own_ms < wait_ms:
+                own_timeout = f"the service's own timeout of {format_ms(own_ms)}"
+                limits.append(f"This can't help calls of {contract} beyond {own_timeout}.")
+        return limits
+
+    def describe_outcome(cleaned: form_pages.FormData) -> str:
+        limits = list_limits(cleaned["contract"], cleaned["seconds"] * 1_000)
+        return " ".join([*limits, "The signed timeouts are longer" if limits else "Calls wait longer"])
+
+    words = Words("Wait longer", " ".join([*list_limits(), effect]), describe_outcome)
 
     def build_parts(policy: Policy, cleaned: form_pages.FormData) -> dict[str, Any]:
         return longer_waits.build_patch(policy, int(cleaned["seconds"] * 1_000))
@@ -230,7 +236,8 @@ def _handle_emergency(
             adds=True,
             seen_plan=cleaned["plan"],
         )
-        return _confirm(request, new_override, f"{words.done} in {environment.name}")
+        done = words.done(cleaned) if callable(words.done) else words.done
+        return _confirm(request, new_override, f"{done} in {environment.name}")
 
     def build_page() -> dict[str, Any]:
         plan = load_plan(integration, build_override_step(environment))

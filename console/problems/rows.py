@@ -40,7 +40,7 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
             "done" if outage.is_over else "error",
             outage_cards.build_title(outage),
             outage.environment.name,
-            " ".join(figures if outage.is_over else [outage.cause, *figures]),
+            " ".join(figures if outage.is_over else [*outage.causes, *figures]),
             outage_cards.build_url("integration", outage.callers[0]),
             "Show",
             system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),

@@ -47,7 +47,7 @@ def advance_totals(
     """Return the totals to store for a process, and what they add to those `before`."""
     totals = merge_totals(counters, before)
     growth = compute_growth(before, totals, is_fresh=is_fresh)
-    for key in ("whole", "own_timeout_hit_s"):
+    for key in ("whole", "own_timeout_hit_s", "timed_out"):
         if key in before:
             totals[key] = before[key]
     whole = counters.whole_calls
@@ -59,9 +59,29 @@ def advance_totals(
     whole_growth = list(map(sub, totals["whole"], old))
     if whole.own_timeout_ms:
         totals["own_timeout_ms"] = whole.own_timeout_ms
-    if whole_growth[_WHOLE_COUNTS.index("own_timeouts")]:
-        totals["own_timeout_hit_s"] = int(now.timestamp())
-    return totals, Addition(growth, whole_growth, whole, elapsed_s)
+    addition = Addition(growth, whole_growth, whole, elapsed_s)
+    _note_timeouts(totals, addition, int(now.timestamp()))
+    return totals, addition
+
+
+def _note_timeouts(totals: dict[str, Any], addition: Addition, now_s: int) -> None:
+    """Keep in the totals how the latest failures came about, until a report has newer ones."""
+    _, failures, retries, _, timeouts = addition.growth[:5]
+    own_timeouts = addition.whole_growth[_WHOLE_COUNTS.index("own_timeouts")]
+    if failures:
+        totals.pop("own_timeout_hit_s", None)
+        totals.pop("timed_out", None)
+    if own_timeouts and 2 * own_timeouts >= failures:
+        totals["own_timeout_hit_s"] = now_s
+    used_buckets = [index for index, calls in enumerate(addition.whole_growth[_SUCCESSES.stop :]) if calls]
+    if timeouts and failures and used_buckets:
+        totals["timed_out"] = {
+            "at_s": now_s,
+            "shortest_ms": (0, *LATENCY_BUCKETS_MS)[used_buckets[0]],
+            "longest_ms": (*LATENCY_BUCKETS_MS, None)[used_buckets[-1]],
+            "were_retried": retries > 0,
+            "repeatedly": 2 * timeouts >= 3 * failures,
+        }
 
 
 def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:

@@ -45,7 +45,7 @@ def build_day_statement(table: str, owner_columns: str) -> str:
             {_add_buckets("latency")}, {_add_buckets("success_latency")}, {_add_buckets("failure_latency")},
             slowest_success_ms = greatest(stored.slowest_success_ms, EXCLUDED.slowest_success_ms),
             longest_open_ms = greatest(stored.longest_open_ms, EXCLUDED.longest_open_ms),
-            own_timeout_ms = EXCLUDED.own_timeout_ms,
+            own_timeout_ms = coalesce(EXCLUDED.own_timeout_ms, stored.own_timeout_ms),
             last_minute = greatest(stored.last_minute, EXCLUDED.last_minute),
             active_minutes = stored.active_minutes + least(EXCLUDED.active_minutes,
                 greatest(0, extract(epoch FROM EXCLUDED.last_minute - stored.last_minute) / 60)),

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 from enum import StrEnum
 
 from registry.design.quantities.plurals import format_count
-from registry.design.record.durations import format_ms
 
+from .expired_timeouts import Timeout, describe_timeouts
 from .summary import NEAR_TIMEOUT
 from .wording import format_rough, format_rough_ms
 
@@ -192,18 +192,15 @@ class Reading:
         return replace(self, calls=0, failed=0, doubt=doubt)
 
     def find_timeout(self, timeouts_ms: Mapping[str, int]) -> str:
-        """Return the name of the timeout that the calls hit, or "". Only an SDK is known to obey the design."""
-        if self.cause == "cut_off" and self.source == SDK:
-            names = [name for name in timeouts_ms if name != "connect"]
-        else:
-            names = [name for name, ms in timeouts_ms.items() if NEAR_TIMEOUT <= self.wait_ms / ms <= 1 / NEAR_TIMEOUT]
+        """Return the name of the timeout that fits the observed wait, or ""."""
+        names = [name for name, ms in timeouts_ms.items() if NEAR_TIMEOUT <= self.wait_ms / ms <= 1 / NEAR_TIMEOUT]
         return min(names, key=lambda name: abs(timeouts_ms[name] - self.wait_ms), default="")
 
     def describe_cause(self, timeouts_ms: Mapping[str, int]) -> str:
         if not self.is_known:
             return self.reason
         if name := self.find_timeout(timeouts_ms):
-            return f"Calls hit the {name} timeout of {format_ms(timeouts_ms[name])}."
+            return describe_timeouts([Timeout(timeouts_ms[name], name)])
         if self.wait_ms >= LONG_WAIT_MS:
             return f"Calls end without an answer after about {format_rough_ms(self.wait_ms)}."
         if self.cause == "error" and self.status:

@@ -69,6 +69,10 @@ def sign_total(registry: Registry) -> None:
     contract = {"timeouts": {"total_ms": TOTAL_MS}, "retry": retry, "idempotent": True}
     document = json.loads(registry.release(1, integration="orders").body)
     document["contracts"] = dict.fromkeys(CLIENTS_BY_SCENARIO, contract)
+    # Where the own timeout is for one attempt, the total ends the last one.
+    document["contracts"]["own-timeout"] = contract | {
+        "retry": retry | {"max_retries": 3, "retry_on_network_errors": True}
+    }
     registry.serve(registry.signed(document), "orders")
 
 

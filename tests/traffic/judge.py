@@ -94,7 +94,7 @@ class Judge:
         other_problems = {row.title for row in problems.context["rows"] if not row.finding}
         assert other_problems <= self.list_possible_problems()
         for outage in outages:
-            assert outage.cause.startswith(CAUSES[phase][outage.provider.slug in GRPC_PROVIDERS]), outage
+            assert outage.causes[0].startswith(CAUSES[phase][outage.provider.slug in GRPC_PROVIDERS]), outage
             if find_phase(first_minute)[0] == "healthy":
                 assert outage.since.timestamp() - self.start_s == pytest.approx(60 * first_minute, abs=70)
         for pair in pairs:

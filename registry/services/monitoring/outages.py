@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
+from itertools import chain
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
@@ -28,10 +29,12 @@ from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, T
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
-from registry.services.monitoring import latest_calls, own_timeouts
+from registry.services.monitoring import latest_calls, reported_timeouts
+from registry.services.monitoring.reported_timeouts import ReportedTimeouts
 from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading, is_failing_share
+from registry.telemetry.expired_timeouts import Timeout, describe_timeouts, find_timeouts
 
 MAX_INTEGRATIONS = 300
 _SUSPECTS = """
@@ -67,12 +70,25 @@ class Caller:
     latest: latest_calls.LatestCalls = field(default_factory=latest_calls.LatestCalls)
     earlier_releases: list[Release] = field(default_factory=list)
     """Those that the failed calls may have used, unless that is only `release`."""
-    own_timeout: own_timeouts.OwnTimeout | None = None
+    timeouts: ReportedTimeouts = field(default_factory=ReportedTimeouts)
 
     @property
     def ending_own_timeout_ms(self) -> int | None:
-        """The timeout in the service's code, if that ends the calls and not a signed one."""
-        return self.own_timeout.timeout_ms if self.own_timeout and self.own_timeout.ends_calls else None
+        """The timeout in the service's code, if that ends the attempts and not a signed one."""
+        own_ms = self.timeouts.own_ms
+        if self.timeouts.ending_own_ms or not own_ms or not self.timeouts.expire_repeatedly:
+            return self.timeouts.ending_own_ms
+        # Older SDKs only judge a call's last attempt. But a total timeout can't have ended the earlier ones.
+        if all(timeout.name == "total" and timeout.ms > own_ms for timeout in self._find_signed_timeouts()):
+            return own_ms
+        return None
+
+    def _find_signed_timeouts(self) -> list[Timeout]:
+        used = [release.settings["contracts"].get(self.reading.contract, {}) for release in self.earlier_releases]
+        policies = []
+        for settings in used or [self.settings]:
+            policies += _list_timeouts_ms(settings)
+        return find_timeouts(policies, self.timeouts.failed_calls)
 
     @cached_property
     def settings(self) -> dict[str, Any]:
@@ -82,7 +98,6 @@ class Caller:
 
     @property
     def cause(self) -> str:
-        """An SDK doesn't say which timeout a call hit, so one is only named if all that may have applied agree."""
         if self.is_forced_open and self.reading.open_breakers:
             return "An override holds the breaker open."
         if (
@@ -93,19 +108,14 @@ class Caller:
             return f"The served version has no contract {self.reading.contract}, but the service calls it."
         if own_ms := self.ending_own_timeout_ms:
             return f"Calls hit the service's own timeout of {format_ms(own_ms)}."
-        current_cause = self.reading.describe_cause(_read_timeouts_ms(self.settings))
-        if self.reading.source != SDK:
-            return current_cause
-        used = [release.settings["contracts"].get(self.reading.contract, {}) for release in self.earlier_releases]
-        causes = set()
-        for settings in used or [self.settings]:
-            for policy in (settings, *settings.get("operations", ())):
-                causes.add(self.reading.describe_cause(_read_timeouts_ms(settings | policy)))
-        if len(causes) > 1:
-            return self.reading.describe_cause({})
-        if current_cause not in causes:
-            return f"{causes.pop()} It has been changed since."
-        return current_cause
+        has_timed_out = self.reading.source == SDK and self.reading.cause == "cut_off" and self.reading.is_known
+        timeouts = self._find_signed_timeouts() if has_timed_out else []
+        if not timeouts:
+            return self.reading.describe_cause(_read_timeouts_ms(self.settings))
+        for policy in _list_timeouts_ms(self.settings):
+            if any(policy.get(timeout.name) == timeout.ms for timeout in timeouts):
+                return describe_timeouts(timeouts)
+        return f"{describe_timeouts(timeouts)} It has been changed since."
 
     @property
     def is_forced_open(self) -> bool:
@@ -157,8 +167,22 @@ class Outage:
         return all(caller.latest.calls.total() and not caller.latest.failed.total() for caller in self.callers)
 
     @property
-    def cause(self) -> str:
-        caller = self.callers[0]
+    def causes(self) -> list[str]:
+        """Timeouts belong to contracts. If theirs differ, each cause begins with the contracts that have it."""
+        if not any(caller.reading.cause == "cut_off" or caller.ending_own_timeout_ms for caller in self.callers):
+            return [self._describe_cause(self.callers[0])]
+        has_one_consumer = len({caller.consumer.slug for caller in self.callers}) == 1
+        names_by_cause = defaultdict(list)
+        for caller in self.callers:
+            name = caller.reading.contract
+            if not has_one_consumer:
+                name += f" of {caller.consumer.name}"
+            names_by_cause[self._describe_cause(caller)].append(name)
+        if len(names_by_cause) == 1:
+            return list(names_by_cause)
+        return [f"{', '.join(names)}: {cause}" for cause, names in names_by_cause.items()]
+
+    def _describe_cause(self, caller: Caller) -> str:
         if self.is_broken and self.is_recovering:
             return f"The latest calls succeeded. Before: {caller.cause}"
         newest = next(iter(caller.minutes), None)
@@ -166,6 +190,11 @@ class Outage:
         if is_only_rejecting and caller.reading.cause != "rejected" and not caller.is_forced_open:
             return f"The open breaker rejects the calls. Before: {caller.cause}"
         return caller.cause
+
+
+def _list_timeouts_ms(settings: dict[str, Any]) -> list[dict[str, int]]:
+    """Return the timeouts of a contract, and those of each of its operations."""
+    return [_read_timeouts_ms(settings | policy) for policy in (settings, *settings.get("operations", ()))]
 
 
 def _read_timeouts_ms(settings: dict[str, Any]) -> dict[str, int]:
@@ -288,10 +317,12 @@ def _add_minutes(callers: list[Caller]) -> None:
     integration_ids = {caller.integration.pk for caller in callers}
     minutes_by_place = minutes.load_many(integration_ids, {caller.environment.pk for caller in callers})
     latest_by_place = latest_calls.load({caller.integration.pk for caller in callers if caller.reading.failed})
-    cut_off = [caller for caller in callers if caller.reading.cause == "cut_off"]
-    timeouts = own_timeouts.load({caller.integration.pk for caller in cut_off}) if cut_off else {}
-    for caller in cut_off:
-        caller.own_timeout = timeouts.get((caller.integration.pk, caller.environment.pk, caller.reading.contract))
+    # Some clients' own timeouts are counted as errors.
+    failing = [caller for caller in callers if caller.reading.cause not in ("", "rejected")]
+    timeouts = reported_timeouts.load({caller.integration.pk for caller in failing}) if failing else {}
+    for caller in failing:
+        place = caller.integration.pk, caller.environment.pk, caller.reading.contract
+        caller.timeouts = timeouts.get(place, caller.timeouts)
     for caller in callers:
         reading = caller.reading
         latest = latest_by_place[caller.integration.pk, caller.environment.pk, reading.contract]
@@ -337,7 +368,7 @@ def _add_changes(outages: list[Outage]) -> None:
     for outage in outages:
         for integration_id in integration_ids[outage.provider.slug]:
             _consider_changes(outage, history[integration_id, outage.environment.pk])
-    _add_earlier_releases([outage.callers[0] for outage in outages], history)
+    _add_earlier_releases(list(chain.from_iterable(outage.callers for outage in outages)), history)
 
 
 def _add_earlier_releases(callers: list[Caller], history: dict[tuple[int, int], list[Release]]) -> None:
@@ -358,6 +389,8 @@ def _find_used_releases(caller: Caller, releases: list[Release]) -> set[int]:
     failing_minutes = (minute for minute in caller.minutes if is_failing_share(minute.failures, minute.calls))
     minute_s = next((minute.starts_s for minute in failing_minutes), caller.reading.starts_s)
     for release in releases:
+        if release.number > max(caller.latest.failing_releases, default=release.number):
+            continue
         released_s = release.released_at.timestamp()
         if released_s < min(minute_s + 60, caller.reading.ends_s):
             keys.add(release.pk)

@@ -119,6 +119,8 @@ class Call {
   #wasRefreshed = false;
   /** @type {AttemptTimer | undefined} that of the last attempt */
   #timer;
+  /** @type {number | undefined} the client's own timeout, if that has ended an attempt since the last answer */
+  #expiredTimeoutMs;
   attempts = 0;
   /** @type {Outcome} */
   #outcome = { status: 0 };
@@ -156,7 +158,7 @@ class Call {
   /** @param {unknown} error */
   #countError(error) {
     const ms = performance.now() - this.#startedAt;
-    const ownTimeoutMs = this.#findOwnTimeoutMs(error);
+    const ownTimeoutMs = this.#expiredTimeoutMs ?? this.#findOwnTimeoutMs(error);
     if (ownTimeoutMs !== undefined) this.#tally.countOwnTimeout(ownTimeoutMs);
     if (this.#isCounted) return;
     // A caller that runs out of time got a failure. Another cancellation has the outcome of the attempts so far.
@@ -295,6 +297,8 @@ class Call {
     if (isExcused) this.#gate.excuse(permit, "queued", timer.startedAt);
     else this.#leave(permit, isFailure(outcome, this.#row), timer);
     if (outcome.error instanceof TimeoutError) counters.timeouts++;
+    if (outcome.response) this.#expiredTimeoutMs = undefined;
+    else this.#expiredTimeoutMs = this.#findOwnTimeoutMs(outcome.error) ?? this.#expiredTimeoutMs;
   }
 
   /** @param {Error} rejection */

@@ -204,6 +204,12 @@ describe("whole calls", { timeout: 120_000 }, () => {
     });
   }
 
+  test("an own timeout counts although the signed total ends the last attempt", async () => {
+    const { read, expect } = connect("signed", CLIENTS.axios, { retry: RETRY, timeouts: { total_ms: TOTAL_MS } });
+    await assert.rejects(read("silent", { timeout: 1_800 }));
+    assert.equal((await expect({ ...TIMEOUT, timeouts: 2, own_timeouts: 1 })).own_timeout_ms, 1_800);
+  });
+
   test("a dispatcher's timeout is the client's own", async () => {
     const { read, expect } = connect("signed", CLIENTS.undici);
     await assert.rejects(read("silent", { dispatcher: new Agent({ headersTimeout: 100 }) }));

@@ -187,6 +187,15 @@ def test_the_own_timeout_that_ended_a_call_is_named(sign, provider, fetch, reply
     check_report(integration, calls=2, failures=1, ended=(1, 1), own_timeouts=1, own_timeout_ms=100)
 
 
+@pytest.mark.parametrize(("last_reply", "failures"), [(Reply(after_s=3), 1), (Reply(), 0)], ids=["total", "rescued"])
+def test_an_own_timeout_of_an_earlier_attempt_counts_if_the_call_fails(sign, provider, fetch, last_reply, failures):
+    retry = {"max_retries": 1, "delays_ms": [0], "retry_on_network_errors": True}
+    integration = sign(timeouts={"total_ms": 1_600}, retry=retry)
+    provider.will(Reply(after_s=3), last_reply)
+    fetch(integration, timeout_s=1)
+    check_report(integration, retries=1, failures=failures, own_timeouts=failures, own_timeout_ms=1_000)
+
+
 @pytest.mark.parametrize("open_body", [open_async_httpx, open_aiohttp])
 def test_a_cancelled_call_is_counted_apart(sign, provider, open_body):
     async def cancel():

@@ -161,7 +161,7 @@ def test_the_slowest_call_of_an_earlier_day_is_not_todays(report, approved):
     ("hits", "cause"), [(50, "the service's own timeout of 900 ms"), (0, "the read timeout of 2 s")]
 )
 def test_an_outage_names_the_timeout_that_ended_the_calls(report, approved, oncall, hits, cause):
-    counters = build_counters({}, {1_000: 50}, own_timeouts=hits, own_timeout_ms=900)
+    counters = build_counters({}, {1_000 if hits else 2_500: 50}, own_timeouts=hits, own_timeout_ms=900)
     report(integrations={SLUG: {"release": 1, "counters": {"payments-api": counters}}})
     problems = text(sign_in(oncall).get("/problems/"))
     assert f"Calls hit {cause}." in problems

@@ -70,8 +70,8 @@ class Fleet:
             assert (int(failed), int(calls)) == (sum(self.failed.values()), self.calls)
         if self.calls and not any(self.failed.values()):
             assert "Calls to Payment Service fail " not in page
-        for seconds in re.findall(r"hit the \w+ timeout of (\d+) s", page):
-            assert 1_000 * int(seconds) == self.last_hit_ms
+        if named := re.findall(r"the \w+ timeout of (\d+) s", page):
+            assert str(self.last_hit_ms // 1_000) in named
         for names, count in re.findall(r"only fail in (.*?); (\d+) other", page):
             failing = [pod for pod in PODS if self.failed[pod]]
             assert (names.split(", "), int(count)) == (failing, len(PODS) - len(failing))
@@ -106,7 +106,7 @@ def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     fleet.run(2, answer_ms=9_000)
     first_release = get_release()
     fleet.act("Wait longer", seconds="4")
-    assert "the caller's timeout" in fleet.run(4, answer_ms=9_000, release=first_release)
+    assert "read timeout of 2 s. It has been changed" in fleet.run(4, answer_ms=9_000, release=first_release)
     assert "read timeout of 4 s. Order" in fleet.run(2, answer_ms=9_000)
 
 
@@ -162,7 +162,7 @@ class TestOperations:
         return document
 
     def test_every_shorter_limit_rises_and_none_falls(self, fleet):
-        assert "the caller's timeout" in fleet.run(1, answer_ms=2_500)
+        assert "of 1 s or the read timeout of 2 s or the read timeout of 8 s." in fleet.run(1, answer_ms=2_500)
         fleet.act("Wait longer", seconds="4")
         settings = get_settings()
         assert sorted(map(find_limit_ms, [settings, *settings["operations"]])) == [4_000, 4_000, 8_000]

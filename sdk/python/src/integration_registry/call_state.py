@@ -78,7 +78,7 @@ class CallState:
     own_timeout_s: float | None = None
     """The client's own total timeout, or else that for reads."""
     expired_timeout_s: float | None = None
-    """The client's own timeout, if that has ended the last attempt."""
+    """The client's own timeout, if that has ended an attempt since the last answer."""
 
     def finish(self, verdict: Verdict) -> None:
         self.was_retried |= verdict.attempts > 1
@@ -87,7 +87,7 @@ class CallState:
 
     def cancel(self, attempt: Send) -> None:
         assert self.contract
-        self.expired_timeout_s = attempt.expired_timeout_s
+        self.expired_timeout_s = attempt.expired_timeout_s or self.expired_timeout_s
         self.last_result = judge_cancellation(self.contract, attempt, time.monotonic()) or self.last_result
 
     def interrupt(self, error: BaseException) -> None:
@@ -99,7 +99,9 @@ class CallState:
     def end_attempt(self, attempt: Send, result: Answered | Failed) -> None:
         """Keep a failure, which is the call's outcome if the caller gives up before the next result."""
         assert self.contract
-        self.expired_timeout_s = attempt.expired_timeout_s
+        self.expired_timeout_s = attempt.expired_timeout_s or self.expired_timeout_s
+        if isinstance(result, Answered):
+            self.expired_timeout_s = None
         self.last_result = result if counts_as_failure(self.contract, result) else None
 
     @property

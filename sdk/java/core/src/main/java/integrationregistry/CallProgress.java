@@ -57,7 +57,7 @@ final class CallProgress {
   private boolean lacksAddress;
   /** The caller's own timeout, or 0 if it has none or its library hides it. */
   private long shownTimeoutNanos;
-  /** The caller's own timeout if it ended the last attempt, or else 0. */
+  /** The caller's own timeout if it ended an attempt, or else 0. */
   private long ownTimeoutNanos;
 
   /** The caller's own timeout can shorten the total time. */
@@ -184,7 +184,6 @@ final class CallProgress {
   void startAttempt() {
     attempts++;
     wasRetried = retries > 0;
-    ownTimeoutNanos = 0;
     hasHeaders = false;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
@@ -329,7 +328,8 @@ final class CallProgress {
     } else if (isCancelled) {
       counts.countCancellation();
     }
-    if (ownTimeoutNanos > 0) {
+    boolean wasRescued = isDone && !hasFailed;
+    if (ownTimeoutNanos > 0 && !wasRescued) {
       counts.countOwnTimeout(ownTimeoutNanos);
     }
   }
