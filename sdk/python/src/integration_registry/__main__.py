@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import quote
 
 from . import config_map, mock, records, scenario_results
+from .alert_sync import command as alert_sync
 from .pull import Pull
 from .release_checks import CanRelease, CanRetire, Question
 from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
@@ -121,6 +122,15 @@ def parser() -> argparse.ArgumentParser:
     _add_registry(report_command)
     scenario_results.add_options(report_command)
     _add_registry(commands.add_parser("mcp", help="let a coding agent read records and save drafts", description=MCP))
+    sync_command = commands.add_parser(
+        "sync-alerts",
+        help="load the signed alerts into Prometheus and Alertmanager",
+        description=alert_sync.DESCRIPTION,
+        epilog=alert_sync.MORE,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    _add_registry(sync_command)
+    alert_sync.add_options(sync_command)
     records.add_commands(commands, _add_registry)
     return root
 
@@ -151,6 +161,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
             return run_check(remote, CanRelease(args.integration, args.to, args.version, args.strict))
         if args.command == "can-retire":
             return run_check(remote, CanRetire(args.integration))
+        if args.command == "sync-alerts":
+            return alert_sync.run(remote.origin, remote.token.value, args)
         if args.command == "mcp":
             return run_mcp(remote)
         if args.command == "report":

@@ -31,8 +31,10 @@ class Api:
         except ValueError:
             raise Unreachable("The response is not valid JSON. Check the registry's address.") from None
 
-    def send(self, method: str, path: str, accept: str, **options: Any) -> httpx.Response:
+    def send(self, method: str, path: str, accept: str, *, etag: str = "", **options: Any) -> httpx.Response:
         headers = {"Accept": accept} | ({"Content-Type": "application/octet-stream"} if "content" in options else {})
+        if etag:
+            headers["If-None-Match"] = etag
         for waits_left in range(MAX_WAITS, -1, -1):
             try:
                 response = self._client.request(method, path, headers=headers, **options)
@@ -43,6 +45,8 @@ class Api:
             time.sleep(
                 min(retry_after.seconds(response.headers.get("Retry-After"), datetime.now(UTC)) or 1, MAX_WAIT_S)
             )
+        if etag and response.status_code == 304:
+            return response
         if not response.is_success or not response.headers.get("Content-Type", "").startswith(accept):
             raise _build_failure(response)
         return response

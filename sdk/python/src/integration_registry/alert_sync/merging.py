@@ -1,0 +1,127 @@
+"""Puts the registry's route and receivers into an Alertmanager's own file, and keeps the rest with its comments."""
+
+import io
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ruamel.yaml import YAML, YAMLError
+
+from .installing import SyncError
+
+UNROUTED = "unrouted"
+SECRET_FIELDS = ("routing_key_file", "api_url_file", "url_file")
+
+
+@dataclass
+class Merger:
+    secrets: Path
+    token_file: Path | None
+    has_url_files: bool
+    """Alertmanager reads a webhook's URL from a file since 0.26."""
+    problems: list[str] = field(default_factory=list)
+
+    def merge(self, own_text: str, fetched_text: str) -> str:
+        """Return `own_text` itself if it already has what was fetched."""
+        yaml = YAML()
+        yaml.preserve_quotes, yaml.width = True, 10_000
+        yaml.indent(mapping=2, sequence=4, offset=2)
+        try:
+            configuration = yaml.load(own_text)
+            before = json.dumps(configuration, default=str)
+            self._replace_parts(configuration, yaml.load(fetched_text))
+        except YAMLError as error:
+            raise SyncError(f"Alertmanager's file is not valid YAML: {error}") from None
+        except (KeyError, TypeError, AttributeError):
+            raise SyncError("--alertmanager-file must be a configuration with a `route` and `receivers`.") from None
+        if json.dumps(configuration, default=str) == before:
+            return own_text
+        output = io.StringIO()
+        yaml.dump(configuration, output)
+        return output.getvalue()
+
+    def _replace_parts(self, configuration: Any, fetched: Any) -> None:
+        root, receivers = configuration["route"], configuration["receivers"]
+        if root.get("routes") is None:
+            root["routes"] = []
+        routes = root["routes"]
+        old_names = set()
+        for position in reversed(range(len(routes))):
+            if _is_from_registry(routes[position]):
+                old_names.update(_list_receiver_names(routes[position]))
+                del routes[position]
+        used_names = set(_list_receiver_names(root))
+        new_names = {receiver["name"] for receiver in fetched["receivers"]}
+        for position in reversed(range(len(receivers))):
+            if receivers[position]["name"] in old_names - new_names - used_names:
+                del receivers[position]
+        positions = {receiver["name"]: position for position, receiver in enumerate(receivers)}
+        has_mail_server = bool((configuration.get("global") or {}).get("smtp_smarthost"))
+        for receiver in fetched["receivers"]:
+            name = receiver["name"]
+            if name in used_names:
+                continue  # One of the file's own routes depends on it as it is.
+            old = receivers[positions[name]] if name in positions else {}
+            problem = self._complete(receiver, has_mail_server=has_mail_server)
+            if problem and len(old) > 1:
+                continue  # It has a destination, perhaps with a secret that this process can't see.
+            if problem:
+                self.problems.append(f'"{name}" gets no alerts: {problem}')
+                receiver = {"name": name}
+            if not old:
+                receivers.append(receiver)
+            elif old != receiver:
+                receivers[positions[name]] = receiver
+        for route in fetched["route"]["routes"]:
+            routes.insert(0, route)
+
+    def _complete(self, receiver: Any, *, has_mail_server: bool) -> str:
+        """Point it to the secrets of this machine. Return what is missing, so that it doesn't pass as working."""
+        for kind in receiver.keys() - {"name"}:
+            if kind == "email_configs":
+                return "" if has_mail_server else "set smtp_smarthost and smtp_from under `global`."
+            # Slack has two: the webhook of its channel, and one for all channels.
+            problems = [self._locate_secret(config) for config in receiver[kind]]
+            if all(problems):
+                return problems[0]
+            receiver[kind] = [receiver[kind][problems.index("")]]
+        return ""
+
+    def _locate_secret(self, config: Any) -> str:
+        if "http_config" in config:
+            file = self.token_file or self.secrets / "registry-token"
+            config["http_config"]["authorization"]["credentials_file"] = str(file)
+            return "" if _read_secret(file) else f"write the token to {file}."
+        [name] = config.keys() & SECRET_FIELDS
+        file = self.secrets / Path(config[name]).name
+        secret = _read_secret(file)
+        if not secret:
+            return f"write its {'routing key' if name == 'routing_key_file' else 'URL'} to {file}."
+        config[name] = str(file)
+        if name == "url_file" and not self.has_url_files:
+            del config[name]
+            config["url"] = secret
+        return ""
+
+
+def _read_secret(file: Path) -> str:
+    return file.read_text(encoding="utf-8-sig").strip() if file.is_file() else ""
+
+
+def _is_from_registry(route: Any) -> bool:
+    """Also true of the routes of the file `alertmanager`, which would otherwise send everything a second time."""
+    matchers = route.get("matchers") or ()
+    if 'integration!=""' in matchers and route.get("receiver") == UNROUTED:
+        return True
+    names = "".join(matcher for matcher in matchers if matcher.startswith("alertname=~"))
+    has_metric = any(matcher.startswith("metric=~") for matcher in matchers)
+    return has_metric and "IntegrationCheckFailed|IntegrationCircuitOpen|IntegrationConsumerLag" in names
+
+
+def _list_receiver_names(route: Any) -> Iterator[str]:
+    if route.get("receiver"):
+        yield route["receiver"]
+    for child in route.get("routes") or ():
+        yield from _list_receiver_names(child)
