@@ -90,7 +90,7 @@ SETTINGS_PAGES = (
     Page(
         "Connections",
         "connections",
-        within=("/brokers/", "/webhooks/", "/observations/telemetry/"),
+        within=("/brokers/", "/webhooks/", "/observations/telemetry/", "/alerts/"),
         is_open_to=_is_internal,
     ),
     AUDIT,
@@ -105,6 +105,7 @@ OTHER_PAGES = (
     Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
     Page("Change sets", "change-sets", words="many records bulk batch sign adopted designs"),
     Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
+    Page("Set up alerts", "alerts-set-up", words="pagerduty paging sync", is_open_to=_is_internal),
     Page("Redrives", "redrives", words="replay retry retries dead letters messages"),
     Page("Self-check", "self-check", words="health worker beat backup", is_open_to=permissions.may_manage_catalog),
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),

@@ -84,7 +84,7 @@ from console.integration import overview
 from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
-from console.monitoring import synthetic_checks
+from console.monitoring import alertmanager, alerts, synthetic_checks
 from console.monitoring.observations import actions as observation_actions
 from console.monitoring.observations import calls as observed_calls
 from console.monitoring.observations import telemetry
@@ -100,6 +100,7 @@ from console.review import (
     threads,
     verification,
 )
+from console.set_up import alerts as alert_set_up
 from console.set_up import compatibility, connect, connections, organisation, reviews, sdk_downloads
 from registry.design.record.base import SLUG_PATTERN
 
@@ -324,6 +325,9 @@ urlpatterns = [
         synthetic_checks.stop,
         "synthetic-check-stop",
     ),
+    protected_path("integrations/<plain:slug>/alerts/", alerts.show_alerts, "integration-alerts"),
+    protected_path("integrations/<plain:slug>/alerts/test/", alerts.send_test, "alert-test"),
+    protected_path("integrations/<plain:slug>/alerts/<int:key>/close/", alerts.close, "alert-close"),
     protected_path("integrations/<plain:slug>/live/", live.live, "live"),
     protected_path("integrations/<plain:slug>/live/connect/", connect.connect, "connect"),
     moved_path("integrations/<plain:slug>/live/releases/", "changes", "releases"),
@@ -382,6 +386,12 @@ urlpatterns = [
     ),
     moved_path(
         "integrations/<plain:slug>/observations/", "integration?show=observed#observed", "integration-observations"
+    ),
+    protected_path("alerts/set-up/", alert_set_up.set_up_alerts, "alerts-set-up"),
+    protected_path("alerts/set-up/token/", alert_set_up.issue_token, "alerts-token"),
+    protected_path("alerts/alertmanager/<plain:environment>/", alertmanager.connect, "alertmanager-connect"),
+    protected_path(
+        "alerts/alertmanager/<plain:environment>/disconnect/", alertmanager.disconnect, "alertmanager-disconnect"
     ),
     moved_path("alerts/", "problems?source=alerts", "alerts"),
     protected_path("dead-letters/", letters.dead_letters, "dead-letters"),

@@ -19,6 +19,7 @@ from console.document.pickers import load_names
 from console.integration import subject
 from console.monitoring import monitoring
 from console.requests import PageRequest
+from console.templatetags.formatting import describe_alert_state
 from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
@@ -204,7 +205,8 @@ def _list_operating_concerns(
     for alert in shorten(alerts.select_related("environment"), MAX_ALERTS, "alerts"):
         if not alert.is_explained_by(readings):
             place = f" in {alert.environment.name}" if alert.environment else ""
-            yield Concern("warn", f"Alert{place}: {alert.summary or alert.name}", live_url)
+            text = f"Alert{place}: {alert.summary or alert.name}. {describe_alert_state(alert)}"
+            yield Concern("warn", text, reverse("integration-alerts", args=[integration.slug]))
     for reading in readings:
         if reading.is_broken or reading.environment_id != environment.pk:
             continue

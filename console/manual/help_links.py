@@ -72,6 +72,7 @@ ROUTES_BY_PAGE = {
     "monitor/drift.md": ("/observations/",),
     "monitor/adopt.md": ("/observations/calls/", "/observations/sign/", "/observations/submit/"),
     "monitor/alerts.md": ("/alerts/",),
+    "monitor/alert-states.md": (f"{INTEGRATION}/alerts/",),
     "monitor/synthetic-checks.md": (f"{INTEGRATION}/monitoring/checks/",),
     "monitor/webhooks.md": ("/webhooks/",),
     "administer/people.md": ("/people/", "/sign-in/invitation/"),

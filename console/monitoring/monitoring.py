@@ -7,16 +7,13 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.alerts.listing import compute_allowed_share
 from registry.design.record.monitoring import Metric
-from registry.formats.monitoring import RENDERINGS, Subject
-from registry.formats.monitoring.observed_rules import describe_sources
-from registry.formats.monitoring.subject import build_plan
+from registry.formats.monitoring import Subject
 from registry.models import Environment, Integration
 from registry.models.monitoring import history
 from registry.services.live import pact_status
 from registry.services.monitoring import badges, designs, prometheus, synthetic_checks, timeline
 from registry.services.promql import ServerError
 
-CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
 COLUMNS = {
     "count": ("Calls in the last hour", ""),
     "failed": ("Of these, failed", ""),
@@ -36,18 +33,14 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     design = next(designs.iter_subjects(slug), None)
     if design is None or integration.in_force is None:
         return {}
-    alert_plan = build_plan(design)
-    values_by_environment = history.load_last_hour(integration, compute_allowed_share(design.record.sla))
+    shares = {
+        place.slug: compute_allowed_share(design.as_served_in(place.slug).record.sla) for place in design.environments
+    }
+    values_by_environment = history.load_last_hour(integration, shares)
     environments = list(values_by_environment)
     targets = synthetic_checks.list_targets(integration, integration.in_force.record)
     return {
         "integration": integration,
-        "alerts": [
-            (alert, [(CHANNELS[route.channel], route) for route in alert_plan.find_routes(alert)])
-            for alert in alert_plan.alerts
-        ],
-        "left_out": alert_plan.left_out + alert_plan.unrouted,
-        "rule_sources": describe_sources(design),
         "pact_problem": pact_status.find_problem(integration),
         "moments": timeline.list_latest(integration),
         "checks": [target for target in targets if target.check],
@@ -58,7 +51,6 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
             (environment, badges.build_path(slug, environment.slug), badges.build_url(slug, environment.slug))
             for environment in environments
         ],
-        "files": [(rendering, f"/api/v1/integrations/{slug}/monitoring/{rendering.name}") for rendering in RENDERINGS],
         "page_url": request.build_absolute_uri(request.path),
         **_build_table(values_by_environment),
         **_build_metrics_context(design, environments),

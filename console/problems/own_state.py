@@ -11,6 +11,7 @@ from console.current_user import get_user
 from console.inbox.action_rows import LATE, NOW, ActionRow
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.services.accounts import alerting_tokens
 from registry.services.operations import self_check
 from registry.services.operations.self_check import State
 
@@ -36,6 +37,11 @@ def describe_problems() -> Iterator[ActionRow]:
                     result.path or reverse("self-check"),
                     "Show",
                 )
+    for problem in alerting_tokens.list_problems():
+        text = f"{problem} Replace the token, and send a test alert."
+        yield ActionRow(
+            LATE, None, "", "warning", "A token for alerts has ended", "", text, reverse("alerts-set-up"), "Set up"
+        )
 
 
 @require_safe

@@ -9,7 +9,7 @@ from django.urls import reverse
 
 from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
 from console.problems import outage_cards
-from console.templatetags.formatting import describe_instances
+from console.templatetags.formatting import describe_alert_state, describe_instances
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import join_words
@@ -76,14 +76,14 @@ def describe_alerts(alerts: Iterable[Alert], outlived: Container[Alert] = ()) ->
         is_urgent = alert.severity in URGENT_SEVERITIES and (environment is None or environment.is_production)
         query = {"environment": environment.slug} if environment else None
         yield ActionRow(
-            NOW if is_urgent and alert not in outlived else DUE,
+            NOW if is_urgent and alert not in outlived and not alert.is_silenced else DUE,
             alert.started_at,
             "began",
             "bell",
             f"{alert.name}: {alert.integration.name}",
             environment.name if environment else "",
-            ". ".join(filter(None, (alert.severity.capitalize(), alert.summary))),
-            reverse("integration", args=[alert.integration.slug], query=query),
+            ". ".join(filter(None, (alert.severity.capitalize(), alert.summary, describe_alert_state(alert)))),
+            reverse("integration-alerts", args=[alert.integration.slug], query=query),
             "Investigate",
         )
 

@@ -19,7 +19,7 @@ def connections(request: PageRequest) -> HttpResponse:
     sources = sources.defer("integration__search_text", "sealed_key")
     context = {
         "brokers": Broker.objects.select_related("environment").prefetch_related(Prefetch("sources", sources)),
-        "environments": Environment.objects.select_related("telemetry_server") if may_manage else [],
+        "environments": Environment.objects.select_related("telemetry_server", "alertmanager") if may_manage else [],
         "webhooks": delivery_problems.select_webhooks().select_related("created_by") if may_manage else [],
         "may_manage": may_manage,
         "may_pick": permissions.may_add_sources(by),

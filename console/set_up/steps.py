@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from django.conf import settings
 from django.urls import reverse
 
-from registry.models import Broker, Organisation, Person, ReviewMode, TelemetryServer, Token
+from registry.models import Alertmanager, Broker, Organisation, Person, ReviewMode, TelemetryServer, Token
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +45,12 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
             "See what runs without a design, and what differs from one.",
             reverse("connections") + "#telemetry",
             TelemetryServer.objects.exists(),
+        ),
+        Step(
+            "Set up alerts",
+            "Signed alerts page nobody until then.",
+            reverse("alerts-set-up"),
+            Alertmanager.objects.exists(),
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]

@@ -17,12 +17,13 @@ from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
 from console.requests import PageRequest
 from console.text import highlight, visible_text
+from registry.design.alerts.routes import format_receivers
 from registry.design.compatibility import Effect
 from registry.design.quantities.plurals import join_words
 from registry.design.record import base, labels, pointers
 from registry.design.record.durations import UNIT_MS, format_amount
 from registry.design.record.field_names import name_field, rename_labels, spell_label
-from registry.models import DeadLetter, Integration
+from registry.models import Alert, DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 
@@ -40,6 +41,7 @@ register.filter("invisible_characters", visible_text.describe_invisible)
 register.filter("section_title", labels.format_field)
 register.filter("redrive_title", redrive_progress.build_title)
 register.filter("own_differences", redrive_progress.list_own_differences)
+register.filter("receivers", format_receivers)
 register.filter("shares", redrive_progress.draw_bar)
 
 # State: (color, shape)
@@ -94,6 +96,10 @@ _STATES = {
     "passed": ("is-good", "done"),
     "failed": ("is-bad", "error"),
     "not_checked": ("", "dashed"),
+    "loaded": ("is-good", "done"),
+    "outdated": ("is-warn", "warning"),
+    "not loaded": ("is-bad", "error"),
+    "not known": ("", "dashed"),
 }
 _STATE_WORDS = {**dict(Integration.State.choices), **statuses.LABELS}
 _SHORT_UNITS = ((86_400, "d"), (3_600, "h"), (60, "min"))
@@ -366,3 +372,11 @@ def build_mark_query(request: PageRequest, keyword: str) -> str:
 def state_word(state: str) -> str:
     """Name an integration's state inside a sentence."""
     return str(_STATE_WORDS.get(state, state)).lower()
+
+
+@register.filter("alert_remark")
+def describe_alert_state(alert: Alert) -> str:
+    """Say what is special about an alert that hasn't ended."""
+    if not alert.is_confirmed:
+        return f"Last heard of on {alert.heard_at:%-d %B at %H:%M} UTC."
+    return f"Silenced until {alert.silenced_until:%-d %B, %H:%M} UTC." if alert.is_silenced else ""

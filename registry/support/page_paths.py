@@ -4,6 +4,7 @@ import re
 
 PATHS = {
     "account": "/account/",
+    "alerts-set-up": "/alerts/set-up/",
     "audit-log": "/trail/",
     "change-set": "/change-sets/{}/",
     "changes": "/integrations/{}/changes/",

@@ -2,6 +2,7 @@
 
 import math
 from collections import defaultdict
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -159,18 +160,20 @@ def load_budgets(integration: Integration, allowed_share: Decimal | None) -> dic
     return {point.environment_id: point.compute_budget_left(allowed_share) for point in latest}
 
 
-def load_last_hour(integration: Integration, allowed_share: Decimal | None) -> dict[Environment, Figures]:
+def load_last_hour(
+    integration: Integration, allowed_shares: Mapping[str, Decimal | None]
+) -> dict[Environment, Figures]:
     """Return the calls of the last hour and the latest other values, for all environments in their order."""
     now = timezone.now()
     environments = list(Environment.objects.all())
-    budgets = load_budgets(integration, allowed_share)
+    budgets = {share: load_budgets(integration, share) for share in {*allowed_shares.values()}}
     start = now - timedelta(hours=1)
     sampled = load_calls(integration.pk, start, now)
     reported = minutes.load_many([integration.pk], [environment.pk for environment in environments], after=start)
     recent_points = list(_select_points(integration.pk, 60).filter(starts_at__gte=now - SAMPLED_WITHIN))
     values_by_environment = {}
     for environment in environments:
-        values: Figures = {"budget_percent": budgets.get(environment.pk)}
+        values: Figures = {"budget_percent": budgets.get(allowed_shares.get(environment.slug), {}).get(environment.pk)}
         if calls := sampled.get(environment.pk):
             values |= calls.traffic | {"count": calls.count, "failed": calls.failed}
             values |= calls.latency_ranges

@@ -30,7 +30,7 @@ def count_waiting(client: Client) -> float | None:
     waiting = scrape_metrics(client).get(GAUGE)
     HealthPoint.objects.all().delete()  # A minute keeps its highest count.
     sampling.sample()
-    rows = history.load_last_hour(Integration.objects.get(), None)
+    rows = history.load_last_hour(Integration.objects.get(), {})
     assert [row.get("dead_letters") for place, row in rows.items() if place.slug == "production"] == [waiting]
     return waiting
 

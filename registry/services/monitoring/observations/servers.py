@@ -17,7 +17,7 @@ from registry.models import (
     TelemetryServer,
 )
 from registry.services.audit import events
-from registry.services.background import queues
+from registry.services.background import back_off, queues
 from registry.services.monitoring.server_access import Access, clean_access, set_secret
 from registry.services.validation import Validator
 from registry.services.withholding import guards
@@ -74,7 +74,8 @@ def connect(
     server.changed_at = timezone.now()
     server.problem = ""
     server.save()
-    RuleReading.objects.filter(server=server).delete()
+    RuleReading.objects.update_or_create(server=server, defaults={"read_at": None, "problem": ""})
+    back_off.forget(f"telemetry/{server.pk}")
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("telemetry.connected", by=by, subject=f"environment/{environment.slug}", data=details)
     transaction.on_commit(lambda: queues.wake_worker("registry.tasks.observe"))

@@ -51,7 +51,7 @@ def test_groups_of_records_in_force_are_counted_and_published(
     )
     assert measure_lags() == {"payment-workers": 3, "unknown": None}
     sampling.sample()
-    lags = {place.slug: row.get("consumer_lag") for place, row in history.load_last_hour(approved, None).items()}
+    lags = {place.slug: row.get("consumer_lag") for place, row in history.load_last_hour(approved, {}).items()}
     assert lags == {"local": None, "staging": None, "production": 3}
     labels = f'consumer_group="payment-workers",environment="production",integration="{approved.slug}",topic="{TOPIC}"'
     assert f"registry_consumer_lag{{{labels}}} 3.0" in client.get("/metrics").content.decode()

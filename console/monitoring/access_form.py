@@ -1,0 +1,56 @@
+"""The fields that a telemetry server and an Alertmanager share."""
+
+from django import forms
+from django.http import QueryDict
+
+from console.forms.form_pages import FormData
+from registry.models.monitoring.telemetry import ConnectedServer
+
+CODE = {"autocomplete": "off", "spellcheck": "false"}
+
+
+def build_text_area(label: str, help_text: str) -> forms.CharField:
+    widget = forms.Textarea(attrs={"rows": 3, "class": "mono", **CODE})
+    return forms.CharField(required=False, label=label, help_text=help_text, widget=widget)
+
+
+class AccessForm(forms.Form):
+    url = forms.CharField(label="URL", widget=forms.TextInput(attrs={"inputmode": "url", **CODE}))
+    username = forms.CharField(required=False, widget=forms.TextInput(attrs=CODE))
+    secret = forms.CharField(
+        required=False,
+        label="Password or token",
+        help_text="Without a username, it is sent as a bearer token. It is stored encrypted, and never shown.",
+        widget=forms.PasswordInput(attrs={"autocomplete": "new-password"}),
+    )
+    removes_secret = forms.BooleanField(required=False, label="Remove the stored password or token")
+    tenant = forms.CharField(required=False)
+    tenant_header = forms.CharField(required=False, initial="X-Scope-OrgID")
+    authority = build_text_area("CA certificate", "In PEM format. If you enter one, no other CA is trusted.")
+
+    GROUPS: tuple[tuple[str, str, tuple[str, ...]], ...] = (
+        ("Access", "", ("username", "secret", "removes_secret", "tenant", "tenant_header", "authority")),
+    )
+
+    def __init__(self, server: ConnectedServer | None, posted: QueryDict | None) -> None:
+        super().__init__(posted, initial=vars(server) if server else None)
+        if not (server and server.sealed_secret):
+            del self.fields["removes_secret"]
+
+    def list_main_fields(self) -> list[forms.BoundField]:
+        folded_names = {name for _, _, names in self.GROUPS for name in names}
+        return [field for field in self if field.name not in folded_names]
+
+    def list_groups(self) -> list[tuple[str, str, list[forms.BoundField], bool]]:
+        """Return the folded parts, each with whether it is open."""
+        groups = []
+        for title, text, names in self.GROUPS:
+            bound_fields = [self[name] for name in names if name in self.fields]
+            is_used = any(field.errors or (field.value() and field.name != "tenant_header") for field in bound_fields)
+            groups.append((title, text, bound_fields, is_used))
+        return groups
+
+
+def get_secret(cleaned: FormData) -> str | None:
+    """Return None to keep the stored one."""
+    return cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
