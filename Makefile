@@ -8,7 +8,7 @@ ARGS ?=
 help: ## Say what there is
 	@echo "make run     everything, with a demo: http://127.0.0.1:8000/   (PORT=... for another port)"
 	@echo "make start   an empty registry of your own, in var/own; prints the link to its first account"
-	@echo "make demo-clients   more consumers beside it, also in Java and Node.js, and Prometheus"
+	@echo "make demo-clients   more consumers beside it, also in Java and Node.js"
 	@echo "make test    the quick tests, which need only PostgreSQL and Valkey    (ARGS=--all for every test)"
 	@echo "make check   lint, types, layers, templates, JavaScript, CSS, migrations, API description, test lanes"
 	@echo "make format  write Python, templates, JavaScript and CSS the way the checks want them"

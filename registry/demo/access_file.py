@@ -24,7 +24,8 @@ def build_url() -> str:
 
 def write_access_file(path: Path) -> None:
     """Keep the tokens that still work, and issue the others. Leaves out what users have deleted from the demo."""
-    old_tokens = json.loads(path.read_text())["tokens"] if path.exists() else {}
+    old = json.loads(path.read_text()) if path.exists() else {}
+    old_tokens, alerting_token = old.get("tokens", {}), old.get("alerting_token", "")
     administrator = Person.objects.filter(is_superuser=True, is_active=True).order_by("pk").first()
     new_tokens = {}
     for deployment in services.load_deployments():
@@ -36,7 +37,9 @@ def write_access_file(path: Path) -> None:
             _, new_tokens[deployment.key] = tokens.issue_service(
                 name="Demo services", system=system, environment=environment, by=administrator
             )
+    if administrator and not tokens.find(alerting_token):
+        _, alerting_token = tokens.issue_personal(name="Demo alerts", person=administrator, by=administrator)
     unfinished = path.with_suffix(".new")
     unfinished.touch(mode=0o600)
-    unfinished.write_text(json.dumps({"streams": build_url(), "tokens": new_tokens}))
+    unfinished.write_text(json.dumps({"streams": build_url(), "tokens": new_tokens, "alerting_token": alerting_token}))
     unfinished.replace(path)

@@ -33,7 +33,7 @@ def main() -> int:
     # The SDK logs every failed call, and the provider may stay broken for days.
     logging.getLogger("integration_registry").setLevel(logging.ERROR)
     access = json.loads((get_state_folder() / DEMO_ACCESS_FILE).read_text())
-    prometheus = DemoPrometheus()
+    prometheus = DemoPrometheus(sys.argv[1], access["alerting_token"])
     try:
         run(sys.argv[1], redis.Redis.from_url(access["streams"]), access["tokens"], prometheus)
     except KeyboardInterrupt:

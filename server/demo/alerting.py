@@ -1,28 +1,26 @@
-"""Runs Prometheus and Alertmanager with the files that the registry generates, if both are installed.
+"""Runs an Alertmanager with the routes that the registry generates.
 
 Notifications are not sent to Slack, PagerDuty and others, but to this process.
 """
 
 import json
+import os
 import shutil
 import signal
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote
 
-import yaml
-
 from server.launching.embedded import build_server_environment
-from server.launching.ports import find_free_port
-from server.launching.processes import Process, spawn, start_until_ready, stop
+from server.launching.processes import Process, spawn, start_until_ready
 from server.supervise import is_responding
 
-INTERVAL = "2s"
+REGISTRY = "integration registry"
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,80 +33,49 @@ class Notification:
     """`firing` or `resolved`."""
     alert: str
     summary: str
+    environment: str
+    group: str
+    """PagerDuty makes one incident of each."""
 
 
-def find_programs() -> tuple[str, str] | None:
-    """Return the paths of Prometheus and Alertmanager, or None if one of them is not installed."""
-    prometheus = shutil.which("prometheus")
-    alertmanager = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
-    return (prometheus, alertmanager) if prometheus and alertmanager else None
+def find_alertmanager() -> str | None:
+    return shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
 
 
-@contextmanager
-def run(
-    folder: Path,
-    *,
-    registry: str,
-    token: str,
-    rules: str,
-    routes: str,
-    notify: Callable[[Notification], None],
-    metrics_token: str = "",
-) -> Iterator[str]:
-    """Run both until the block ends, and yield the URL of Prometheus.
-
-    `rules` and `routes` are the generated files. The registry also receives all alerts, with the personal token.
-    """
-    paths = find_programs()
-    assert paths
-    prometheus, alertmanager = paths
-    folder.mkdir(parents=True, exist_ok=True)
-    with ExitStack() as stack:
-        receiver = stack.enter_context(_run_receiver(notify))
-        alerts, metrics = find_free_port(), find_free_port()
-        config = _build_alertmanager_config(yaml.safe_load(routes), receiver, registry, token)
-        _write(folder / "alertmanager.yml", config)
-        (folder / "rules.yml").write_text(rules, encoding="utf-8")
-        _write(folder / "prometheus.yml", _build_prometheus_config(registry, alerts, metrics_token))
-        for name, command, port in (
-            ("alertmanager", [alertmanager, "--cluster.listen-address="], alerts),
-            ("prometheus", [prometheus], metrics),
-        ):
-            command.append(f"--config.file={folder / name}.yml")
-            command.append(f"--storage.{'tsdb.' if name == 'prometheus' else ''}path={folder / name}")
-            stack.callback(stop, start_server(command, port, folder / f"{name}.log"), by=signal.SIGTERM)
-        yield f"http://127.0.0.1:{metrics}"
+def start_alertmanager(program: str, file: Path, port: int, log: Path) -> Process:
+    storage = file.with_name("alertmanager")
+    return start_server(
+        [program, "--cluster.listen-address=", f"--config.file={file}", f"--storage.path={storage}"], port, log
+    )
 
 
-def _build_prometheus_config(registry: str, alertmanager: int, metrics_token: str) -> dict[str, Any]:
-    scrape_config: dict[str, Any] = {
-        "job_name": "registry",
-        "static_configs": [{"targets": [registry.removeprefix("http://")]}],
-    }
-    if metrics_token:
-        scrape_config["authorization"] = {"credentials": metrics_token}
+def build_prometheus_config(registry: str, alertmanager_port: int | None, interval: str) -> dict[str, Any]:
+    job: dict[str, Any] = {"job_name": "registry", "static_configs": [{"targets": [registry.removeprefix("http://")]}]}
+    if metrics_token := os.environ.get("METRICS_TOKEN"):
+        job["authorization"] = {"credentials": metrics_token}
+    targets = [f"127.0.0.1:{alertmanager_port}"] if alertmanager_port else []
     return {
-        "global": {"scrape_interval": INTERVAL, "evaluation_interval": INTERVAL},
+        "global": {"scrape_interval": interval, "evaluation_interval": interval},
         "rule_files": ["rules.yml"],
-        "alerting": {"alertmanagers": [{"static_configs": [{"targets": [f"127.0.0.1:{alertmanager}"]}]}]},
-        "scrape_configs": [scrape_config],
+        "alerting": {"alertmanagers": [{"static_configs": [{"targets": targets}]}]},
+        "scrape_configs": [job],
     }
 
 
-def _build_alertmanager_config(generated: dict[str, Any], receiver: str, registry: str, token: str) -> dict[str, Any]:
+def build_alertmanager_config(generated: dict[str, Any], receiver: str, registry: str, token: str) -> dict[str, Any]:
     """Keep the generated routes, and replace all receivers."""
     names = [entry["name"] for entry in generated["receivers"] if len(entry) > 1]
     empty = [{"name": entry["name"]} for entry in generated["receivers"] if len(entry) == 1]
     local = [{"name": name, "webhook_configs": [{"url": f"{receiver}/{quote(name, safe='')}"}]} for name in names]
     registry_webhook = {"url": f"{registry}/api/v1/alerts", "http_config": {"authorization": {"credentials": token}}}
     route = generated["route"] | {"group_wait": "0s", "group_interval": "1s"}
-    route["routes"] = [{"receiver": "registry", "continue": True}, *route["routes"]]
-    receivers = [*empty, *local, {"name": "registry", "webhook_configs": [registry_webhook]}]
+    route["routes"] = [{"receiver": REGISTRY, "continue": True}, *route["routes"]]
+    receivers = [*empty, *local, {"name": REGISTRY, "webhook_configs": [registry_webhook]}]
     return {"route": route, "inhibit_rules": generated["inhibit_rules"], "receivers": receivers}
 
 
 @contextmanager
-def _run_receiver(notify: Callable[[Notification], None]) -> Iterator[str]:
+def run_receiver(notify: Callable[[Notification], None]) -> Iterator[str]:
     """Receive notifications, and yield the URL to which the name of a receiver is appended."""
 
     class Handler(BaseHTTPRequestHandler):
@@ -116,7 +83,16 @@ def _run_receiver(notify: Callable[[Notification], None]) -> Iterator[str]:
             body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
             for alert in body["alerts"]:
                 name, summary = alert["labels"]["alertname"], alert["annotations"].get("summary", "")
-                notify(Notification(unquote(self.path[1:]), alert["status"], name, summary))
+                notify(
+                    Notification(
+                        unquote(self.path[1:]),
+                        alert["status"],
+                        name,
+                        summary,
+                        alert["labels"].get("environment", ""),
+                        body["groupKey"],
+                    )
+                )
             self.send_response(204)
             self.end_headers()
 
@@ -139,8 +115,3 @@ def start_server(command: list[str], port: int, log: Path) -> Process:
         log=log,
         seconds=60,
     )
-
-
-def _write(file: Path, content: dict[str, Any]) -> None:
-    file.touch(mode=0o600)
-    file.write_text(yaml.safe_dump(content), encoding="utf-8")

@@ -64,8 +64,7 @@ def main() -> int:
             tempfile.TemporaryDirectory(prefix="demo-clients-") as folder,
         ):
             output: OutputQueue = queue.Queue()
-            with run_alerting(options, Path(folder) / "alerting", output):
-                return run(options, token, loyalty, Path(folder), output)
+            return run(options, token, loyalty, Path(folder), output)
     except StartError as error:
         print(error, file=sys.stderr)
         return 1
@@ -105,38 +104,6 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
 
     with issue_temporary_token("loyalty-service", "production") as token:
         yield build_url(), token
-
-
-@contextlib.contextmanager
-def run_alerting(options: argparse.Namespace, folder: Path, output: OutputQueue) -> Iterator[None]:
-    """Alert about the local demo, if Prometheus and Alertmanager are installed."""
-    from server.demo import alerting
-
-    if options.token or not alerting.find_programs():
-        yield
-        return
-    from registry.formats.monitoring import RENDERINGS
-    from registry.services.monitoring import designs
-    from server.demo.tokens import issue_temporary_token
-
-    def notify(notification: alerting.Notification) -> None:
-        output.put(("alert", f"{notification.status} for {notification.receiver}: {notification.summary}"))
-
-    files = {rendering.name: "".join(rendering.write(designs.iter_subjects())) for rendering in RENDERINGS}
-    with (
-        issue_temporary_token() as token,
-        alerting.run(
-            folder,
-            registry=options.url,
-            token=token,
-            rules=files["prometheus-rules"],
-            routes=files["alertmanager"],
-            notify=notify,
-            metrics_token=os.environ.get("METRICS_TOKEN", ""),
-        ) as prometheus,
-    ):
-        print(f"Prometheus alerts about open circuit breakers and dead letters: {prometheus}/alerts")
-        yield
 
 
 def build_consumer_commands(languages: list[str]) -> dict[str, list[str]]:

@@ -24,11 +24,6 @@ from tests.server.alert_tools import promtool
 FAILED_PERCENT = 25
 
 
-@pytest.fixture
-def design_document():
-    return Design().build_document()
-
-
 def render(name, environment="", **options):
     return "".join(monitoring.find(name).write(designs.iter_subjects("", environment, **options)))
 

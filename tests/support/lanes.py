@@ -186,7 +186,6 @@ LONG_GROUPS = {
     ),
     "sweeps": ("tests/bench/",),
     "telemetry": (
-        "tests/api/monitoring/test_real_alerts.py",
         "tests/registry/services/monitoring/observations/test_native_histograms.py",
         "tests/registry/services/monitoring/observations/test_real_services.py",
         "tests/registry/services/monitoring/observations/test_set_ups.py",

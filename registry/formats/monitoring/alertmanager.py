@@ -230,7 +230,7 @@ def _match_one_of(label: str, values: Iterable[str]) -> str:
 def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) -> dict[str, Any]:
     configs: list[dict[str, Any]]
     if route.channel == "pagerduty":
-        configs = [{"routing_key_file": _get_secret_path(route), "severity": URGENCY, "description": SUMMARIES}]
+        configs = [{"routing_key_file": get_secret_path(route), "severity": URGENCY, "description": SUMMARIES}]
         configs[0] |= {"client": "Integration registry", "client_url": PROBLEM_URL}
     elif route.channel == "slack":
         configs = _list_slack_configs(route, has_shared_secret=has_shared_secret)
@@ -239,7 +239,7 @@ def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) 
         if not subject.follows_0_4:
             configs[0] |= {"headers": {"Subject": HEADLINE}, "text": TEXT, "html": ""}
     else:
-        configs = [{"url_file": _get_secret_path(route)}]
+        configs = [{"url_file": get_secret_path(route)}]
     return {
         "name": route.receiver,
         f"{route.channel}_configs": [config | {"send_resolved": True} for config in configs],
@@ -249,14 +249,14 @@ def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) 
 def _list_slack_configs(route: Route, *, has_shared_secret: bool) -> list[dict[str, Any]]:
     """Return the route's own webhook, and the shared one. Alertmanager logs a missing file and uses the other."""
     channel = escape_template(route.target)
-    config = {"api_url_file": _get_secret_path(route), "channel": channel, "text": _escape_for_slack(TEXT)}
+    config = {"api_url_file": get_secret_path(route), "channel": channel, "text": _escape_for_slack(TEXT)}
     headline = _escape_for_slack(HEADLINE)
     # Phones show the fallback.
     config |= {"title": headline, "fallback": headline, "title_link": PROBLEM_URL}
     if not has_shared_secret:
         return [config]
     footer = (
-        f"For {channel}, sent with the shared webhook. Put that channel's own webhook into {_get_secret_path(route)}."
+        f"For {channel}, sent with the shared webhook. Put that channel's own webhook into {get_secret_path(route)}."
     )
     return [config, config | {"api_url_file": f"{SECRETS}/slack", "footer": footer}]
 
@@ -267,7 +267,7 @@ def _escape_for_slack(template: str) -> str:
     return re.sub(r"\.Annotations\.(summary|description)", rf"\g<0> | {filters}", template)
 
 
-def _get_secret_path(route: Route) -> str:
+def get_secret_path(route: Route) -> str:
     """Return the file for a receiver's secret. Different targets never share one."""
     target = route.target.removeprefix("#") if route.channel == "slack" else route.target
     safe_name = _UNSAFE.sub("-", target.lower()).strip("-")[:60]

@@ -11,7 +11,9 @@ from registry.access import permissions
 from registry.demo.switchboard import LABEL_FILTER
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Person, TelemetryServer
+from registry.services.monitoring.alerting import connections
 from registry.services.monitoring.observations import servers
+from registry.services.monitoring.server_access import Access
 
 
 class Command(RegistryCommand):
@@ -19,6 +21,7 @@ class Command(RegistryCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("url")
+        parser.add_argument("--alertmanager", default="", metavar="URL")
 
     def handle(self, *args: Any, **options: Any) -> None:
         if not settings.IS_DEMO:
@@ -34,3 +37,5 @@ class Command(RegistryCommand):
         if server:
             stored = {setting.name: getattr(server, setting.name) for setting in fields(servers.Connection)}
         servers.connect(production, servers.Connection(**stored | {"url": options["url"]}), secret="", by=administrator)
+        if options["alertmanager"]:
+            connections.connect(production, Access(options["alertmanager"]), secret="", by=administrator)

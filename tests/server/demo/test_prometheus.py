@@ -10,7 +10,7 @@ from server.demo import prometheus
 def test_the_demo_says_that_it_runs_without_prometheus(tmp_path, monkeypatch):
     (tmp_path / "file").touch()
     monkeypatch.setattr(prometheus, "FOLDER", tmp_path / "file" / "prometheus")
-    demo_prometheus = prometheus.DemoPrometheus()
+    demo_prometheus = prometheus.DemoPrometheus("", "")
     first_note = demo_prometheus.note
     thread = threading.Thread(target=demo_prometheus.run, daemon=True)
     thread.start()
