@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 
 from console.document.editing.columns import Header, parse_header
 from registry.design.fields.specs import Spec, get_specs
+from registry.formats.importers.documents.upright_tables import LISTS_OF_FIELDS
 from registry.formats.pasted import UnreadableText, rich_text
 
 MAX_ROWS_READ = 20_000
@@ -44,7 +45,24 @@ def _parse_html(spec: Spec, html: str) -> PastedTable:
     return replace(table or PastedTable(_drop_empty_rows(rows)), losses=losses)
 
 
+def _turn_upright_table(spec: Spec, rows: list[list[str]]) -> list[list[str]]:
+    """Make a header and one row of a table that has its labels in the first column. Return any other as it is."""
+    filled_rows = _drop_empty_rows(rows)
+    if not filled_rows or any(len(cells) < 2 for cells in filled_rows):
+        return rows
+    labels = [cells[0] for cells in filled_rows]
+    upright_header = parse_header(spec, labels)
+    if upright_header is None or upright_header.place in LISTS_OF_FIELDS or len(set(labels)) < 2:
+        return rows
+    if parse_header(spec, filled_rows[0]):
+        return rows
+    if len(set(labels)) < len(labels) or any(any(cells[2:]) for cells in filled_rows):
+        raise UnreadableText("Its labels are in the first column. Paste them with the values of one row at a time.")
+    return [labels, [cells[1] for cells in filled_rows]]
+
+
 def _find_table_with_header(spec: Spec, rows: list[list[str]]) -> PastedTable | None:
+    rows = _turn_upright_table(spec, rows)
     for index, header_cells in enumerate(rows[:MAX_ROWS_BEFORE_HEADER]):
         header = parse_header(spec, header_cells)
         if header is None:

@@ -28,6 +28,12 @@ def test_a_paste_changes_only_its_columns(ann, draft):
     assert (errors[1].get("code"), errors[1]["action"]) == (None, old_row["action"])
 
 
+@pytest.mark.parametrize("cells", ["Status\t410\nCode\tGONE\n", "| Status | 410 |\n|--|--|\n| Code | GONE |"])
+def test_a_table_with_its_labels_in_the_first_column_is_one_row(ann, draft, cells):
+    _, errors = paste_errors(ann, cells)
+    assert errors == [*draft.document["contracts"][0]["errors"], {"status": "410", "code": "GONE"}]
+
+
 @pytest.mark.slow
 def test_words_that_fit_no_choice_are_added_to_the_notes_once(ann):
     paste_errors(ann, "Status\tNotes\n401\tOurs\n")
@@ -87,8 +93,9 @@ def test_a_header_finds_rows_by_name_and_unknown_columns_are_named(ann, draft):
         ("\n", "", "clipboard is empty"),
         ("400\tA\n" * 200, "", "exceed the limit"),
         ("a", ".~9.x", "Nothing was pasted"),
+        ("Status\t410\tor 404\nCode\tGONE\t\n", "", "labels are in the first column"),
     ],
-    ids=["empty", "too many", "unknown cell"],
+    ids=["empty", "too many", "unknown cell", "upright"],
 )
 def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
     assert message in paste_errors(ann, cells, cell)[0].text

@@ -11,8 +11,8 @@ DAY_SECONDS = 86_400
 _WINDOW_FILLER = re.compile(r"(?i)\b(?:sliding|rolling|fixed|window|calendar|utc|per|every|each|an?|one)\b|[/()-]|, ")
 _AROUND_LENGTH = re.compile(
     r"(?i)^(?:(?:measured|counted|averaged) )?(?:(?:in|over|within|during|across) )?(?:the )?"
-    r"(?:(?:last|past|previous|preceding|trailing|current|any|bursts?(?: of)?) )?"
-    r"| (?:bursts?|peak|spike|periods?|intervals?|buckets?|windows|average|sustained|time ?frame)$"
+    r"(?:(?:last|most recent|past|previous|preceding|trailing|current|any|bursts?(?: of|:)?) )?"
+    r"| (?:bursts?|peak|spike|periods?|intervals?|buckets?|windows|average|avg|look ?back|sustained|time(?: ?frame)?)$"
 )
 _ALGORITHM = re.compile(
     r"\b(?:(?:using|via|with|as) (?:an? |the )?)?"
@@ -54,6 +54,8 @@ def is_own_window(raw: str, field_seconds: int) -> bool:
     text = to_short_text(raw).lower()
     if not text:
         return False
+    if text == "burst":
+        return field_seconds == 1
     text = _ZONE.sub(" ", _ALGORITHM.sub(" ", text))
     window, _, reset = _RESET.sub("\n", text, count=1).partition("\n")
     if field_seconds == DAY_SECONDS:

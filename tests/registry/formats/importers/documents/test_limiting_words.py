@@ -163,6 +163,7 @@ OWN_WINDOWS = {
         *("60s token bucket", "Leaky bucket, 1 min", "60s (sliding window log)", "1 minute (60s)", "token bucket"),
         *("60s, resets every minute", "per minute; resets at the top of the minute", "60s (GCRA)"),
         *("last 60 seconds", "over the past minute", "in any 60-second period", "trailing 1 min", "60s interval"),
+        *("60s lookback", "60 sec time window", "most recent 60 seconds"),
     ),
     "Burst limit": (
         "1s using a token-bucket algorithm",
@@ -170,6 +171,8 @@ OWN_WINDOWS = {
         "1s burst",
         "1 second (burst)",
         "last second",
+        "burst: 1s",
+        "Burst",
     ),
     "Daily quota": (
         *("24h (resets at midnight UTC)", "day, reset 02:00 Europe/Berlin", "Resets daily at 5 am UTC+1"),
@@ -208,7 +211,7 @@ def test_a_scope_a_condition_or_a_negation_beside_the_window_stays_a_question(re
             assert "policy" not in read_limit(f"{label} | 7 | {restriction.format(window)}")[0], window
 
 
-@pytest.mark.parametrize("window", [*OWN_WINDOWS["Burst limit"], *OWN_WINDOWS["Daily quota"]])
+@pytest.mark.parametrize("window", [*OWN_WINDOWS["Burst limit"], *OWN_WINDOWS["Daily quota"], "last 30 seconds"])
 def test_the_window_of_another_field_stays_a_question(window):
     assert "policy" not in read_limit(f"Requests per minute | 7 | {window}")[0]
 
