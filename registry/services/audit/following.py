@@ -14,7 +14,6 @@ from django.db.models import Max, Min, Q, QuerySet
 from registry.design.record.findings import Problem
 from registry.models import Event
 from registry.models.sql import select
-from registry.services.operations.backups import RESTORED
 from registry.support.errors import Invalid
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -50,7 +49,7 @@ def read(*, cursor: str = "", since: datetime | None = None, size: int) -> Batch
 
 
 def _select_restores() -> QuerySet[Event]:
-    return Event.objects.filter(kind=RESTORED).order_by("pk")
+    return Event.objects.filter(kind="backup.restored").order_by("pk")
 
 
 def _build_cursor(event: Event) -> str:
