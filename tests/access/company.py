@@ -167,7 +167,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
         started_at=now,
         due_at=soon,
     )
-    baker.make(Alert, **scope, fingerprint=word, name=word, severity="critical")
+    alert = baker.make(Alert, **scope, fingerprint=word, name=word, severity="critical")
     change_set = baker.make(ChangeSet, title=word, created_by=by, author=by, submitted_at=now)
     change_set.entries.create(integration=integration, review=approved.reviews.latest("pk"), summary=asdict(Summary()))
     messaging = Revision.objects.filter(integration__slug=topics_of or slug).latest("id").record
@@ -195,6 +195,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
             "threads/key": thread.pk,
             "comments/key": comment.pk,
             "proposals/key": comment.pk,
+            "alerts/key": alert.pk,
             "overrides/key": override.pk,
             "rollouts/key": rollout.pk,
             "scheduled/key": scheduled.pk,

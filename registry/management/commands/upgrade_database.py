@@ -10,6 +10,8 @@ from django.core.management.base import CommandError
 from django.db import OperationalError, connection
 
 from registry.management.base import RegistryCommand
+from registry.models import RuleReading
+from registry.services.monitoring.alerting import upgrade
 from registry.services.operations import migration_locks
 
 TRIES = 30
@@ -22,6 +24,7 @@ class Command(RegistryCommand):
     help = "Runs migrate, giving way to running requests, and then grant_app_role if APP_DATABASE_URL is set."
 
     def handle(self, *args: Any, **options: Any) -> None:
+        is_from_0_8_or_earlier = RuleReading._meta.db_table not in connection.introspection.table_names()
         with connection.execute_wrapper(_skip_drop_default), connection.cursor() as cursor:
             cursor.execute("SELECT set_config('lock_timeout', %s, false)", [migration_locks.TIMEOUT])
             try:
@@ -30,6 +33,9 @@ class Command(RegistryCommand):
                 cursor.execute("RESET lock_timeout")
         if settings.APP_DATABASE_URL:
             call_command("grant_app_role", verbosity=options["verbosity"], stdout=self.stdout)
+        if is_from_0_8_or_earlier:
+            for line in upgrade.describe_changed_alerts():
+                self.stdout.write(line)
 
     def _migrate(self, verbosity: int) -> None:
         locks = migration_locks.Locks()

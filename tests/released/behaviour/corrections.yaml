@@ -115,3 +115,28 @@
   differences:
     - 'monitoring/alertmanager* > slack*onfigs > #? > text: * became *summary | reReplaceAll*'
     - 'monitoring/alertmanager* > slack*onfigs > #? > title: * became *summary | reReplaceAll*'
+
+- reason: Alerts and service levels didn't follow what an environment serves, and OpenSLO added up all environments.
+  test: tests/alerting/test_served_versions.py::test_service_levels_are_those_of_one_environment
+  wrong_until: 0.8.0
+  differences:
+    - 'monitoring/openslo/* > query: * became *environment=*production*'
+
+- reason: An outage of the registry resolved the alerts that were firing.
+  test: tests/alerting/test_silence_and_refusal.py::test_each_firing_alert_outlasts_an_outage_of_the_registry
+  wrong_until: 0.8.0
+  differences:
+    - 'monitoring/prometheus-rule* > expr: * became *) or on (environment, contract) (-1 *integration:registry:down*'
+
+- reason: An alert didn't say that its breaker was forced open.
+  test: tests/alerting/test_silence_and_refusal.py::test_an_alert_says_that_its_breaker_is_forced_open
+  wrong_until: 0.8.0
+  differences:
+    - 'monitoring/prometheus-rule* > summary: * became *while an override holds the breaker*'
+
+- reason: An alert didn't say that its latency is estimated, or that its lag counts messages.
+  test: tests/alerting/test_silence_and_refusal.py::test_an_alert_says_what_is_really_compared
+  wrong_until: 0.8.0
+  differences:
+    - 'monitoring/prometheus-rule* > annotations > * became *, estimated between*'
+    - 'monitoring/prometheus-rule-tests/base > * > base: latency p99 above *: gone'

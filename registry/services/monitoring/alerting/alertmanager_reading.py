@@ -42,22 +42,29 @@ def read(server_id: int) -> None:
     server = Alertmanager.objects.select_related("environment").filter(pk=server_id).first()
     if server is None:
         return
-    unchanged = Alertmanager.objects.filter(pk=server.pk, changed_at=server.changed_at)
     try:
         snapshot = _fetch(promql.Client(server, time.time()))
     except promql.ServerError as error:
-        unchanged.update(problem=str(error)[:500])
-        return
+        _update(server, problem=str(error)[:500])
     except (*promql.MALFORMED, yaml.YAMLError):
-        unchanged.update(problem=_NOT_ALERTMANAGER)
-        return
-    with transaction.atomic():
-        alerts.lock_alerts()
-        columns = {"common_routes": snapshot.routes[""], "silences": snapshot.silences}
-        if unchanged.update(read_at=snapshot.taken_at, problem="", **columns):
-            replace_contents(LoadedRoutes, snapshot.routes, alertmanager=server)
-            _store_alerts(snapshot)
-            _end_absent_alerts(server, snapshot)
+        _update(server, problem=_NOT_ALERTMANAGER)
+    else:
+        store(server, snapshot)
+
+
+@transaction.atomic
+def store(server: Alertmanager, snapshot: Snapshot) -> None:
+    alerts.lock_alerts()
+    columns = {"common_routes": snapshot.routes[""], "silences": snapshot.silences}
+    if _update(server, read_at=snapshot.taken_at, problem="", **columns):
+        replace_contents(LoadedRoutes, snapshot.routes, alertmanager=server)
+        _store_alerts(snapshot)
+        _end_absent_alerts(server, snapshot)
+
+
+def _update(server: Alertmanager, **columns: object) -> bool:
+    """Return False if someone has changed the connection since it was read."""
+    return bool(Alertmanager.objects.filter(pk=server.pk, changed_at=server.changed_at).update(**columns))
 
 
 def _fetch(client: promql.Client) -> Snapshot:
