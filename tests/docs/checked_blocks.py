@@ -6,7 +6,7 @@ CALLS = {
     "first": find_block("README.md", "curl"),
     "value": find_block("reference/records-api.md", "PATCH"),
     "confluence": find_block("design/confluence.md"),
-    "rules": find_block("monitor/alerts.md", "curl"),
+    "rules": find_block("monitor/alert-files.md", "curl"),
     "lists": find_block("reference/configuration.md"),
     "export": find_block("reference/exports.md"),
     "report": find_block("reference/live-settings.md", "curl"),
