@@ -84,7 +84,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         {source.place: count for source, count in letter_counts.items()},
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
         stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
-        pages_nobody=bool(environment and record.topology.alert_system and not paging.list_paging_alerts(slug, record)),
+        paging_doubt=paging.explain_doubt(paging.load_states(integration, environment)) if environment else "",
     )
     concerns = [*_list_operating_concerns(integration, environment, readings, letter_counts)] if environment else []
     system_names, team_names, _ = load_names(live_record)

@@ -1,5 +1,6 @@
 """The integration that a page is about, and the context for the header of its pages."""
 
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from django.db.models import Case, Exists, F, OuterRef, When
@@ -101,9 +102,6 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
         "list_outage_cards": lambda: list_outage_cards(integration, get_health(integration).readings, by=by),
-        "may_page": lambda: (
-            integration.in_force and paging.may_page_for_outage(integration.slug, integration.in_force.record)
-        ),
         # It costs a query, which few pages need.
         "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
@@ -119,7 +117,11 @@ def list_outage_cards(
     integration: Integration, readings: list[Reading], environment: Environment | None = None, *, by: Person
 ) -> list[outage_cards.Card]:
     callers = outages.load_callers([(integration, reading) for reading in readings if reading.is_broken])
-    return outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
+    cards = outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
+    return [
+        replace(card, paging_doubt=paging.explain_doubt_in_outage(integration, card.outage.environment))
+        for card in cards
+    ]
 
 
 def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:

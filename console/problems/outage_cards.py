@@ -31,6 +31,7 @@ class Card:
     outage: Outage
     actions: list[Action]
     contact: Link | None
+    paging_doubt: str = ""
 
     @property
     def title(self) -> str:

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import ssl
 import time
 from http import HTTPStatus
@@ -27,6 +28,7 @@ TEST_TIMEOUT_S = 5.0
 QUERY_PATH = "/api/v1/query"
 MAX_ANSWER_SIZE = 64_000_000
 MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
+_DROPS_SERIES = re.compile("mix of|incompatible|missing or has a malformed")
 _INVALID_URL = "PROMETHEUS_URL is not a URL such as http://prometheus.example.com:9090."
 _NOT_PROMETHEUS = "The answer is not from the API of Prometheus. Check the URL, and whether a sign-in page is in front."
 
@@ -156,12 +158,19 @@ def _parse_answer(answer: Any) -> list[Series]:
     if answer["status"] == "error":
         raise QueryError(f"The server refuses a query: {str(answer['error'])[:300]}")
     # Thanos warns, and VictoriaMetrics sets a flag, if some of their stores didn't answer.
-    warnings = [warning for warning in answer.get("warnings") or () if not warning.startswith("PromQL ")]
+    warnings = [warning for warning in answer.get("warnings") or () if not _is_harmless(warning)]
     if warnings or answer.get("isPartial"):
         raise QueryError(f"The server's answer is incomplete. {' '.join(warnings)[:300]}".strip())
     if answer["data"]["resultType"] != "vector":
         raise QueryError("A query doesn't return series.")
     return _parse_series(answer)
+
+
+def _is_harmless(warning: str) -> bool:
+    """Prometheus leaves out the series whose histograms it can't combine, and only warns of that."""
+    if warning.startswith("PromQL warning"):
+        return not _DROPS_SERIES.search(warning)
+    return warning.startswith("PromQL ") or "info annotations omitted" in warning
 
 
 def _parse_series(answer: Any) -> list[Series]:

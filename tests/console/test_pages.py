@@ -84,6 +84,8 @@ FULL = [
     ("dead-letters", {}, "", 10),
     ("redrives", {}, "", 10),
     ("connections", {}, "", 10),
+    ("alerts-set-up", {}, "", 20),
+    ("integration-alerts", {"slug": "orders-to-payments"}, "", 20),
     ("integration-dead-letters", {"slug": "orders-to-payments"}, "", 15),
     ("account", {}, "", 20),
     ("home", {}, "?show=earlier", 10),

@@ -56,7 +56,8 @@ class LiveState:
     """By contract that is broken now, its figure."""
     stopped_retries: Collection[str] = ()
     """The contracts whose retries an override has stopped."""
-    pages_nobody: bool = False
+    paging_doubt: str = ""
+    """Stands in place of the alert system."""
 
 
 NO_LIVE_STATE = LiveState({}, {})
@@ -323,9 +324,7 @@ class _Drawing:
         if not self.flow.alert or not zones:
             return None
         left, right = zones.get("integration") or next(iter(zones.values()))
-        node = Node("alert", "is-alert", self.flow.alert, shape="pill")
-        if self.live_state.pages_nobody:
-            node = Node("alert", "is-alert", "Nobody is paged", shape="pill")
+        node = Node("alert", "is-alert", self.live_state.paging_doubt or self.flow.alert, shape="pill")
         width = max(
             min(node.preferred_width, 220.0), 150.0, right - left - 2 * TRACK if "integration" in zones else 0.0
         )

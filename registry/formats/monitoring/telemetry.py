@@ -417,7 +417,7 @@ SOURCES = (
 """In the order of preference."""
 BY_NAME = {source.name: source for source in (build_own_source("", "", ""), *SOURCES)}
 _METRICS = {_to_pattern(metric) for source in SOURCES for metric in (*source.calls, *source.errors, *source.latency)}
-_ANY_METRIC = "|".join([*sorted(_METRICS), TARGET_INFO])
+_ANY_METRIC = "|".join([*sorted(_METRICS), TARGET_INFO]).replace("_", "[_.]")
 DISCOVERY = f'group by (__name__) ({{__name__=~"{_ANY_METRIC}", quantile="", le=~"|[+]Inf"}})'
 """Asks which of the sources' metrics a server has, in any spelling."""
 LABELS = {name: source.label for name, source in BY_NAME.items()}

@@ -1,24 +1,47 @@
-"""Whether the alert routes that are generated from a design can wake anybody."""
+"""Whether an integration's alerts can wake anybody."""
 
-from registry.design.alerts.listing import FAILING_CALL_ALERTS, Alert
-from registry.design.alerts.routes import plan_alerts
-from registry.design.alerts.signals import CUSTOM
-from registry.design.record import DesignRecord
+from collections.abc import Iterable
 
-PAGING_CHANNELS = ("pagerduty", "webhook")
+from django.utils import timezone
+
+from registry.design.alerts.listing import FAILING_CALL_ALERTS
+from registry.design.alerts.signals import CUSTOM, REFUSED_CALLS
+from registry.models import Environment, Integration
+from registry.services.monitoring import designs
+from registry.services.monitoring.alerting.evidence import load_evidence
+from registry.services.monitoring.alerting.states import AlertState, State, check_alerts
+
+PAGERS = ("pagerduty:", "webhook:")
 """Other pagers than PagerDuty are reached by a webhook."""
+_WORDS = {
+    State.NOT_LOADED: "Alerts are not loaded",
+    State.OUTDATED: "Alerts are outdated",
+    State.NOT_KNOWN: "Paging is not confirmed",
+    State.LOADED: "Alerts are silenced",
+}
 
 
-def list_paging_alerts(slug: str, record: DesignRecord) -> list[Alert]:
-    alerts: list[Alert] = []
-    for route in plan_alerts(record, slug).routes:
-        if route.channel in PAGING_CHANNELS:
-            alerts += route.alerts
-    return alerts
-
-
-def may_page_for_outage(slug: str, record: DesignRecord) -> bool:
-    """An alert on a service's own metric may be about its calls."""
-    return any(
-        alert.name in FAILING_CALL_ALERTS or alert.signal is CUSTOM for alert in list_paging_alerts(slug, record)
+def load_states(integration: Integration, environment: Environment) -> list[AlertState]:
+    subject = designs.load_subjects([integration.pk]).get(integration.slug)
+    if subject is None:
+        return []
+    return check_alerts(
+        subject, environment, load_evidence([integration.pk], environment)[integration.pk], timezone.now()
     )
+
+
+def explain_doubt(states: Iterable[AlertState]) -> str:
+    """Say in a few words why not every signed page would arrive. Empty if each would."""
+    has_pagers = False
+    for state in states:
+        pagers = {receiver for receiver in state.signed_receivers if receiver.startswith(PAGERS)}
+        if not pagers <= set(state.notified):
+            return _WORDS[state.verdict.state]
+        has_pagers = has_pagers or bool(pagers)
+    return "" if has_pagers else "Nobody is paged"
+
+
+def explain_doubt_in_outage(integration: Integration, environment: Environment, *, is_refusal: bool = False) -> str:
+    """An alert on a service's own metric may be about its calls."""
+    names = (CUSTOM.alert, *([REFUSED_CALLS.alert] if is_refusal else FAILING_CALL_ALERTS))
+    return explain_doubt(state for state in load_states(integration, environment) if state.alert.name in names)

@@ -139,10 +139,12 @@ class TestPaging:
         document["monitoring"] = {"alert_routes": [{"condition": "all", "channel": channel, "target": "checkout"}]}
         return document
 
-    @pytest.mark.parametrize(("channel", "count"), [("slack", 2), ("pagerduty", 0)])
-    def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, count):
+    @pytest.mark.parametrize(
+        ("channel", "words"), [("slack", "Nobody is paged"), ("pagerduty", "Paging is not confirmed")]
+    )
+    def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, words):
         service.run(1, bad=240)
-        assert text(sign_in(oncall).get(OVERVIEW)).count("Nobody is paged") == count
+        assert text(sign_in(oncall).get(OVERVIEW)).count(words) == 2
 
 
 def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):

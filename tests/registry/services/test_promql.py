@@ -1,13 +1,16 @@
 """A query without a result says why."""
 
 import json
+import re
 import time
 
 import pytest
 from cryptography.fernet import Fernet
 
+from registry.formats.monitoring.telemetry import DISCOVERY
 from registry.services import promql
 from registry.services.background import back_off
+from registry.services.monitoring.observations import reading
 from tests import telemetry
 from tests.telemetry import answer_with, run_canned_server
 
@@ -15,6 +18,7 @@ from tests.telemetry import answer_with, run_canned_server
 @pytest.mark.parametrize(
     ("status", "answer", "message"),
     [
+        (200, {"status": "success", "warnings": ["PromQL warning: a mix of histograms and floats"]}, "incomplete"),
         (422, {"status": "error", "error": "too many samples"}, "The server refuses a query: too many samples"),
         (200, {"status": "success", "data": {"resultType": "scalar", "result": [0, "1"]}}, "doesn't return series"),
     ],
@@ -59,3 +63,17 @@ def test_a_password_in_the_url_is_named_as_the_cause_of_a_401(settings):
         with pytest.raises(promql.ServerError, match="A password in PROMETHEUS_URL is not sent"):
             promql.query_prometheus("up")
     assert "Authorization" not in requests[0]
+
+
+def test_metrics_with_dots_in_their_names_are_not_passed_over_in_silence(catalog):
+    name = "http.client.request.duration_seconds_count"
+    assert re.fullmatch(DISCOVERY.split('"')[1], name)
+    answer = {
+        "status": "success",
+        "data": {"resultType": "vector", "result": [{"metric": {"__name__": name}, "value": [0, "1"]}]},
+    }
+    with run_canned_server(lambda _: (200, json.dumps(answer).encode())) as (url, _):
+        server = telemetry.connect(url)
+        reading.read_due(server.pk)
+    server.refresh_from_db()
+    assert name in server.sources[0]["problem"]

@@ -93,6 +93,10 @@ def fetch_sources(client: Client, server: TelemetryServer, reading: Reading) -> 
         discovered = {source.calls[0].partition("{")[0] for source in SOURCES}
         problem = truncate(f"Only the usual names are read. {error}", 500)
         reading.sources.append({"name": "", "label": "Names of metrics", "pairs": 0, "problem": problem, "remarks": []})
+    dotted = sorted(name for name in discovered if "." in name)
+    if dotted and not server.calls_query:
+        problem = truncate(f"Names with dots aren't read. Write own queries for {dotted[0]}.", 500)
+        reading.sources.append({"name": "", "label": "Names of metrics", "pairs": 0, "problem": problem, "remarks": []})
     # A service that is down has no current series, and its calls of the window still count.
     reading.metrics = sorted(name for name in discovered | set(server.metrics) if _METRIC_NAME.fullmatch(name))[
         :MAX_METRICS
