@@ -35,6 +35,15 @@ class OperationSettings(Shape):
     """Replaces the contract's timeouts."""
 
 
+class OtherOperation(Shape):
+    """An operation that has the settings of its contract."""
+
+    method: str | None = None
+    """The HTTP method. Absent if every method matches."""
+    path: str = Field(examples=["/reports/{id}/status"])
+    """The path below the endpoint."""
+
+
 class ContractSettings(Shape):
     """The settings for one contract. Fields that the design doesn't set are absent."""
 
@@ -66,6 +75,8 @@ class ContractSettings(Shape):
     """What to do after each kind of error."""
     operations: list[OperationSettings] | None = None
     """Operations with settings of their own. The first one that matches a call applies."""
+    other_operations: list[OtherOperation] | None = None
+    """Operations whose path ends like one in `operations`. Only a client that guesses by a path's ending needs them."""
 
 
 class TopicSettings(Shape):

@@ -86,6 +86,8 @@ def _flatten(settings: Mapping[str, Any]) -> Iterator[tuple[Path, Any]]:
 
 def _flatten_group(path: Path, group: Mapping[str, Any]) -> Iterator[tuple[Path, Any]]:
     for name, setting in group.items():
+        if name == "other_operations":
+            continue  # they have no values
         if name == "operations":
             for operation in setting:
                 yield from _flatten_group((*path, _format_route(operation)), operation)

@@ -6,14 +6,14 @@ from typing import Any
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.derived_values import list_effective_topics, list_named_operations
-from registry.design.record.documents import dump
+from registry.design.record.documents import dump, to_canonical_bytes
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
 from registry.design.record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
 from registry.design.record.repeats import READS, lists_only_reads
 from registry.design.record.topics import Topic
 
-from .operations import list_routes
+from .operations import list_other_operations, list_routes
 
 _SERVED = (
     "name",
@@ -26,6 +26,8 @@ _SERVED = (
     "errors",
 )
 _NOT_FORCED: Mapping[str, str] = {}
+_MAX_SIZE_WITH_OTHER_OPERATIONS = 450_000
+"""A release has at most a million bytes, and that of a rollout or an override holds the settings twice."""
 
 
 def compile_settings(
@@ -43,7 +45,12 @@ def compile_settings(
     for name, state in forced.items():
         contracts[name]["circuit_breaker"] = {**contracts[name].get("circuit_breaker", {}), "forced": state}
     topics = {topic.name: _compile_topic(topic, record) for topic in list_effective_topics(record) if topic.name}
-    return {"contracts": contracts, "topics": topics, "tracing": _compile_tracing(record, environment)}
+    settings = {"contracts": contracts, "topics": topics, "tracing": _compile_tracing(record, environment)}
+    extended_contracts = [contract for contract in contracts.values() if "other_operations" in contract]
+    if extended_contracts and len(to_canonical_bytes(settings)) > _MAX_SIZE_WITH_OTHER_OPERATIONS:
+        for extended_contract in extended_contracts:
+            del extended_contract["other_operations"]
+    return settings
 
 
 def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
@@ -72,7 +79,9 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
 
 
 def _extract_served_operations(contract: Contract, environment: str) -> tuple[Operation, ...]:
-    names = {operation.name for operation, _ in list_routes(contract, environment)}
+    routes = list_routes(contract, environment)
+    names = {operation.name for operation, _ in routes}
+    names |= {operation.name for operation in list_other_operations(contract, environment, routes)}
     operations = list_named_operations(contract)
     served = [operation for operation in operations if operation.name in names]
     if lists_only_reads(contract) != lists_only_reads(contract.model_copy(update={"operations": tuple(served)})):
@@ -84,6 +93,7 @@ def _extract_served_operations(contract: Contract, environment: str) -> tuple[Op
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     policy = contract.policy.for_environment(environment)
     endpoint = contract.find_endpoint(environment)
+    routes = list_routes(contract, environment)
     fields = {
         "protocol": contract.protocol,
         "consumer": contract.consumer,
@@ -94,7 +104,11 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         "reads_only": lists_only_reads(contract) or None,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
         "errors": [_compile_error(row) for row in dump(contract.errors)],
-        "operations": [_compile_operation(*route, policy) for route in list_routes(contract, environment)],
+        "operations": [_compile_operation(*route, policy) for route in routes],
+        "other_operations": [
+            _drop_empty({"method": operation.method, "path": normalize_path(operation)})
+            for operation in list_other_operations(contract, environment, routes)
+        ],
     }
     fields["retry"] |= _compile_delays(policy.retry)
     return _drop_empty(fields)

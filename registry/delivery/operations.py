@@ -42,6 +42,40 @@ def list_routes(contract: Contract, environment: str) -> list[Route]:
     return [served for route in ordered for served in (*_list_custom_methods(route, common), route)]
 
 
+def list_other_operations(contract: Contract, environment: str, routes: list[Route]) -> list[Operation]:
+    """Return the operations without a policy that a client could take for one of the routes, by their ending.
+
+    Under an unknown base URL, `GET /reports/{id}/status` would otherwise get the settings of `GET /status`.
+    """
+    own_endings = [(operation.method, _split_backwards(operation)) for operation, own in routes if own.operation]
+    own_endings = [(method, ending) for method, ending in own_endings if ending]  # clients never guess `/`
+    if not own_endings:
+        return []
+    ordinary = [(operation, OperationPolicy()) for operation in _split_operations(contract)[1]]
+    served = {(operation.method, format_pattern(operation)) for operation, _ in routes}
+    others = []
+    for operation, _ in (*ordinary, *_list_without_base_path(contract, environment, ordinary)):
+        key, segments = (operation.method, format_pattern(operation)), _split_backwards(operation)
+        endings = (ending for method, ending in own_endings if not method or operation.method in (None, method))
+        if key not in served and any(_end_alike(ending, segments) for ending in endings):
+            served.add(key)
+            others.append(operation)
+    return sorted(others, key=lambda operation: (format_pattern(operation), operation.method or ""))
+
+
+def _split_backwards(operation: Operation) -> list[str]:
+    return [segment for segment in reversed(format_pattern(operation).split("/")) if segment]
+
+
+def _end_alike(segments: list[str], other_segments: list[str]) -> bool:
+    """Whether the shorter path may be the ending of the longer one. Both are given from their last segment."""
+    return len(segments) != len(other_segments) and all(map(_may_be_equal, segments, other_segments))
+
+
+def _may_be_equal(segment: str, other_segment: str) -> bool:
+    return segment == other_segment or "{}" in segment + other_segment
+
+
 def _split_operations(contract: Contract) -> tuple[list[Route], list[Operation]]:
     """Return the operations with a policy or an answer of their own, and the others."""
     routes, ordinary = [], []
@@ -105,6 +139,4 @@ def _covers(general: Operation, specific: Operation) -> bool:
     patterns, segments = format_pattern(general).split("/"), format_pattern(specific).split("/")
     if len(patterns) != len(segments) or _rank(specific) >= _rank(general):
         return False
-    return all(
-        "{}" in pattern + segment or pattern == segment for pattern, segment in zip(patterns, segments, strict=True)
-    )
+    return all(map(_may_be_equal, patterns, segments))

@@ -152,6 +152,8 @@ export type Contract = Readonly<{
   retryBudget?: RetryBudget;
   maxConcurrentCalls?: number;
   operations?: readonly Operation[];
+  /** Those that end like one of `operations`, but have the contract's settings. */
+  otherOperations?: readonly Pick<Operation, "method" | "pattern">[];
   /** The operation whose settings were applied for a call. */
   operation?: Operation;
 }>;

@@ -6,36 +6,74 @@ const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 const CUSTOM_METHOD = /:[^/:]+\/?$/;
 
 /**
- * Returns the settings for one call: the timeouts of its best match, and only the repeats that all matches allow.
+ * Returns the settings of the call's best match. A write only gets the repeats that all matches allow.
  * @param {Contract} contract @param {string} method @param {URL} url @param {string | undefined} baseUrl the client's
  */
 function selectOperation(contract, method, url, baseUrl) {
   const path = url.pathname;
-  const basePath = baseUrl ? new URL(baseUrl).pathname.replace(/\/$/, "") : "";
-  const settings = matchBelow(contract, method, path, basePath);
+  const basePath = readBasePath(baseUrl);
+  const exact = matchBelow(contract, method, path, basePath);
   const endpointPath = findEndpointPath(contract, url);
-  return endpointPath === basePath ? settings : addOtherMatches(settings, contract, method, path, endpointPath);
+  if (endpointPath === basePath) return exact;
+  if (endpointPath === undefined) return selectByEndings(exact, contract, method, path, basePath);
+  const belowEndpoint = matchBelow(contract, method, path.slice(endpointPath.length));
+  if (!belowEndpoint.operation) return exact;
+  return exact.operation ? limitRepeats(exact, belowEndpoint) : limitRepeats(belowEndpoint, contract);
 }
 
 /** For a call through a socket or a mock. @param {Contract} contract @param {string} method @param {string} path */
 function selectWithoutAddress(contract, method, path) {
-  return addOtherMatches(contract, contract, method, path, undefined);
+  return selectByEndings(contract, contract, method, path, "");
 }
 
 /**
- * @param {Contract} settings those below the client's base URL @param {Contract} contract @param {string} method
- * @param {string} path @param {string | undefined} endpointPath without one, any prefix may be a gateway's
+ * Away from the signed endpoint, any beginning of the path may be a gateway's prefix.
+ * @param {Contract} exact the settings below the client's base URL @param {Contract} contract @param {string} method
+ * @param {string} path @param {string} basePath
  */
-function addOtherMatches(settings, contract, method, path, endpointPath) {
-  for (const prefix of endpointPath === undefined ? listPrefixes(path) : [endpointPath]) {
-    const other = matchBelow(contract, method, path.slice(prefix.length));
-    if (!other.operation || other.operation === settings.operation) continue;
-    // A path such as /{id} fits the end of every URL.
-    const fitsAnything = endpointPath === undefined && !/\w/.test(other.operation.pattern.source);
-    const isBest = !settings.operation && !fitsAnything;
-    settings = isBest ? limitRepeats(other, settings) : limitRepeats(settings, other);
+function selectByEndings(exact, contract, method, path, basePath) {
+  const byEnding = new Map(listEndings(path).map((ending) => [ending, matchBelow(contract, method, ending)]));
+  const matches = [...byEnding.values()].filter((match) => match.operation);
+  if (!matches.length) return exact;
+  const best = exact.operation ? exact : guessSettings(contract, method, removeBase(path, basePath), byEnding);
+  const isKnownRead = best && SAFE_METHODS.includes(method);
+  let settings = limitRepeats(best ?? contract, exact);
+  for (const match of matches) {
+    if (!isKnownRead || match.operation?.idempotent === false) settings = limitRepeats(settings, match);
   }
   return settings;
+}
+
+/**
+ * Returns the settings of the listed operation with most segments, unless the base URL shows a better one.
+ * @param {Contract} contract @param {string} method @param {string} relativePath below the client's base URL
+ * @param {Map<string, Contract>} byEnding the longest first
+ */
+function guessSettings(contract, method, relativePath, byEnding) {
+  const belowEndpoint = removeBase(relativePath, readBasePath(contract.endpoint));
+  if (belowEndpoint !== relativePath) return byEnding.get(belowEndpoint) ?? contract;
+  const others = contract.otherOperations?.filter((other) => (other.method ?? method) === method) ?? [];
+  if (others.some(({ pattern }) => pattern.test(relativePath))) return contract;
+  for (const [ending, match] of byEnding) {
+    if (match.operation && hasLiteral(match.operation.pattern)) return match;
+    if (others.some(({ pattern }) => pattern.test(ending) && hasLiteral(pattern))) return contract;
+  }
+  return undefined;
+}
+
+/** A path such as /{id} fits the end of every URL. @param {RegExp} pattern */
+function hasLiteral(pattern) {
+  return /\w/.test(pattern.source);
+}
+
+/** @param {string | undefined} url */
+function readBasePath(url) {
+  return url && URL.canParse(url) ? new URL(url).pathname.replace(/\/$/, "") : "";
+}
+
+/** @param {string} path @param {string} basePath */
+function removeBase(path, basePath) {
+  return `${path}/`.startsWith(`${basePath}/`) ? path.slice(basePath.length) : path;
 }
 
 /**
@@ -51,12 +89,13 @@ function findEndpointPath({ endpoint }, url) {
 }
 
 /** @param {string} path */
-function listPrefixes(path) {
-  return [...path.matchAll(/\/(?!$)/g)].map(({ index }) => path.slice(0, index));
+function listEndings(path) {
+  return [...path.matchAll(/\/(?!$)/g)].map(({ index }) => path.slice(index));
 }
 
 /** @param {Contract} settings @param {Contract} other @returns {Contract} */
 function limitRepeats(settings, other) {
+  if (other.operation === settings.operation) return settings;
   const retry = {
     ...settings.retry,
     maxRetries: Math.min(settings.retry.maxRetries, other.retry.maxRetries),
@@ -90,8 +129,7 @@ function matchBelow(contract, method, path, basePath = "") {
 
 /** @param {Contract} contract @param {string} method @param {string} path @param {string} basePath */
 function listCandidates(contract, method, path, basePath) {
-  const base = basePath.replace(/\/$/, "");
-  const relativePath = `${path}/`.startsWith(`${base}/`) ? path.slice(base.length) : path;
+  const relativePath = removeBase(path, basePath.replace(/\/$/, ""));
   const operations = contract.operations?.filter((operation) => (operation.method ?? method) === method) ?? [];
   const first = operations.find((operation) => operation.pattern.test(relativePath));
   const candidates = operations.filter((operation) => first && isSameRoute(operation, first));

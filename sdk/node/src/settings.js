@@ -101,6 +101,9 @@ function parseContract(fields, name, canShare, mode) {
     retryBudget: parseRetryBudget(fields.object("retry_budget")),
     maxConcurrentCalls: fields.object("rate_limit").integer("max_concurrent_calls", 1, 1_000_000),
     operations: fields.list("operations", (rows, index) => parseOperation(rows.object(index), mode)),
+    ...(fields.has("other_operations") && {
+      otherOperations: fields.list("other_operations", (rows, index) => parseOperation(rows.object(index), mode)),
+    }),
   };
 }
 

@@ -51,6 +51,27 @@ def test_literal_path_is_not_taken_for_a_parameter() -> None:
     assert list_served(extract_served_part(record, "production")) == list_served(record)
 
 
+def test_operations_that_end_like_one_with_a_policy_are_served_apart() -> None:
+    routes = ["GET /{id}/status", "GET /reports/{id}/status", "GET /status", "PUT /jobs/7/status", "GET /reports"]
+    operations = [{"name": f"o{index}", "method": route[:3], "path": route[4:]} for index, route in enumerate(routes)]
+    record = build_record({"operation": "o0", "retry": {"max_retries": 0}}, operations=operations)
+    settings = compile_settings(record, "production")
+    assert [operation["path"] for operation in list_served(record)] == ["/{id}/status"]
+    assert settings["contracts"]["api"]["other_operations"] == [
+        {"method": "GET", "path": "/reports/{id}/status"},
+        {"method": "GET", "path": "/status"},
+    ]
+    assert compile_settings(extract_served_part(record, "production"), "production") == settings
+
+
+def test_other_operations_never_make_a_release_too_large() -> None:
+    operations = [{"name": f"o{number}", "path": f"/{'ü' * 150}/{number}/payments/7"} for number in range(150)]
+    record = build_record({"operation": "get", "retry": {"max_retries": 0}}, operations=OPERATIONS + operations)
+    assert len(compile_settings(record, "production")["contracts"]["api"]["other_operations"]) == 150
+    contracts = tuple(record.contracts[0].model_copy(update={"name": f"api-{number}"}) for number in range(8))
+    assert "other_operations" not in str(compile_settings(DesignRecord(contracts=contracts), "production"))
+
+
 READ = {"name": "read", "method": "POST", "path": "/rpc?action=read"}
 PAY = {"name": "pay", "method": "POST", "path": "/rpc/?action=pay"}
 ORDER = {"name": "read", "method": "POST", "path": "/orders/{id}"}

@@ -186,7 +186,7 @@ def below_the_endpoints_path_on_another_host_the_end_of_a_path_is_no_operation(b
 
 
 @case("calls", "operations", "base_url")
-def an_operation_that_matches_worse_limits_repeats_but_gives_no_timeouts(bench: Bench) -> None:
+def an_operation_that_matches_worse_only_limits_the_repeats_of_a_write(bench: Bench) -> None:
     short: dict[str, Any] = {"retry": {"max_retries": 0}, "timeouts": {"total_ms": 200}}
     operations = [
         _build_operation("GET", "/orders/{id}/export"),
@@ -195,6 +195,30 @@ def an_operation_that_matches_worse_limits_repeats_but_gives_no_timeouts(bench: 
     ]
     bench.publish(1, endpoint=None, operations=operations)
     bench.start(wait_s=PATIENCE_S, base_url=bench.provider.url)
-    for call in (("GET", "/orders/7/export"), ("GET", "/v1/orders/7/export"), ("PUT", "/reports/7")):
+    expected = {("GET", "/orders/7/export"): 200, ("GET", "/v1/orders/7/export"): 200, ("PUT", "/reports/7"): 500}
+    for call, status in expected.items():
         bench.provider.will(Reply(500, after_s=0.4))
-        assert bench.call(*call).get("status") == 500, call
+        assert bench.call(*call).get("status") == status, call
+
+
+@case("calls", "operations", "base_url")
+def the_longest_ending_wins_also_without_a_policy_of_its_own(bench: Bench) -> None:
+    operations = [
+        _build_operation(None, "/status", retry={"max_retries": 0}, timeouts={"total_ms": 200}),
+        _build_operation("GET", "/next", idempotent=False),
+    ]
+    others = [{"path": "/reports/{id}/status"}, {"method": "GET", "path": "/reports/next"}]
+    bench.publish(1, endpoint="http://127.0.0.1:9/v1", operations=operations, other_operations=others)
+    bench.start(wait_s=PATIENCE_S, base_url=f"{bench.provider.url}/shop")
+    expected = {
+        ("GET", "/reports/7/status"): 200,
+        ("GET", "/gateway/reports/7/status"): 200,
+        ("GET", "/v1/unlisted/status"): 200,
+        ("PUT", "/reports/7/status"): 500,
+        ("GET", "/reports/next"): 500,
+        ("GET", "/gateway/status"): "timeout",
+    }
+    for call, outcome in expected.items():
+        bench.provider.will(Reply(500, after_s=1.2 if outcome == "timeout" else 0.4))
+        answer = bench.call(*call)
+        assert answer.get("status", answer.get("error")) == outcome, call

@@ -1,34 +1,82 @@
 """Finds the operation of an HTTP call, whatever base URL its client has."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from urllib.parse import SplitResult, urlsplit
 
-from .settings import Contract
+from .settings import SAFE_METHODS, Contract, Operation
 
 
 def select_operation(contract: Contract, base_url: str, method: str, url: object) -> Contract:
-    """Return the settings for one call: the timeouts of its best match, and only the repeats that all matches allow."""
+    """Return the settings of the call's best match. A write only gets the repeats that all matches allow."""
     if not contract.operations:
         return contract
     target = urlsplit(str(url))
     path, base_path = target.path or "/", urlsplit(base_url).path.rstrip("/")
-    settings = contract.for_call(method, path, base_path)
+    exact = contract.for_call(method, path, base_path)
     endpoint_path = _find_endpoint_path(contract, target)
     if endpoint_path == base_path:
-        return settings
-    similar = tuple(operation for operation in contract.operations if operation.pattern.search(path))
-    if not similar:
-        return settings
-    narrowed = replace(contract, operations=similar)
-    for prefix in _list_prefixes(path) if endpoint_path is None else [endpoint_path]:
-        other = narrowed.for_call(method, path.removeprefix(prefix))
-        if other.operation is None or other.operation is settings.operation:
-            continue
-        # A path such as /{id} fits the end of every URL.
-        fits_anything = endpoint_path is None and not other.operation.pattern.pattern.replace("[^/]+", "").strip("/?")
-        is_best = settings.operation is None and not fits_anything
-        settings = _limit_repeats(other, settings) if is_best else _limit_repeats(settings, other)
+        return exact
+    if endpoint_path is not None:
+        below_endpoint = contract.for_call(method, path.removeprefix(endpoint_path))
+        if below_endpoint.operation is None:
+            return exact
+        return _limit_repeats(exact, below_endpoint) if exact.operation else _limit_repeats(below_endpoint, contract)
+    matches = _match_endings(contract, method, path)
+    if not matches:
+        return exact
+    best = exact if exact.operation else _guess_settings(contract, method, path, base_path, matches)
+    is_known_read = best is not None and method in SAFE_METHODS
+    settings = _limit_repeats(best or contract, exact)
+    for match in matches.values():
+        if match is not best and (not is_known_read or _get_answer(match) is False):
+            settings = _limit_repeats(settings, match)
     return settings
+
+
+def _match_endings(contract: Contract, method: str, path: str) -> dict[str, Contract]:
+    """Return the settings for each ending that an operation with a policy matches."""
+    similar = [operation for operation in contract.operations if operation.pattern.search(path)]
+    if not similar:
+        return {}
+    endings = [ending for ending in _list_endings(path) if _list_matching(similar, method, ending)]
+    return {ending: contract.for_call(method, ending) for ending in endings}
+
+
+def _guess_settings(
+    contract: Contract, method: str, path: str, base_path: str, matches: dict[str, Contract]
+) -> Contract | None:
+    """Return the settings of the listed operation with most segments, unless the base URL shows a better one."""
+    relative_path = path.removeprefix(base_path) if _is_below(path, base_path) else path
+    endpoint_path = urlsplit(contract.endpoint or "").path.rstrip("/")
+    if endpoint_path and _is_below(relative_path, endpoint_path):
+        return matches.get(relative_path.removeprefix(endpoint_path), contract)
+    if _list_matching(contract.other_operations, method, relative_path):
+        return contract
+    for ending in _list_endings(path):
+        match = matches.get(ending)
+        if match and match.operation and _has_literal(match.operation):
+            return match
+        if any(map(_has_literal, _list_matching(contract.other_operations, method, ending))):
+            return contract
+    return None
+
+
+def _list_matching(operations: Sequence[Operation], method: str, path: str) -> list[Operation]:
+    return [
+        operation
+        for operation in operations
+        if operation.method in (None, method) and operation.pattern.fullmatch(path)
+    ]
+
+
+def _has_literal(operation: Operation) -> bool:
+    """A path such as /{id} fits the end of every URL."""
+    return bool(operation.pattern.pattern.replace("[^/]+", "").strip("/?"))
+
+
+def _is_below(path: str, base_path: str) -> bool:
+    return f"{path}/".startswith(f"{base_path}/")
 
 
 def _find_endpoint_path(contract: Contract, target: SplitResult) -> str | None:
@@ -37,16 +85,19 @@ def _find_endpoint_path(contract: Contract, target: SplitResult) -> str | None:
         return None
     endpoint = urlsplit(contract.endpoint)
     path = endpoint.path.rstrip("/")
-    is_below = f"{target.path}/".startswith(f"{path}/") if path else target.netloc == endpoint.netloc
+    is_below = _is_below(target.path, path) if path else target.netloc == endpoint.netloc
     return path if is_below else None
 
 
-def _list_prefixes(path: str) -> list[str]:
-    segments = path.rstrip("/").split("/")
-    return ["/".join(segments[:count]) for count in range(1, len(segments))]
+def _list_endings(path: str) -> list[str]:
+    """The longest comes first."""
+    segments = path.split("/")
+    return ["/" + "/".join(segments[start:]) for start in range(1, path.rstrip("/").count("/") + 1)]
 
 
 def _limit_repeats(settings: Contract, other: Contract) -> Contract:
+    if other.operation is settings.operation:
+        return settings
     retry = replace(
         settings.retry,
         max_retries=min(settings.retry.max_retries, other.retry.max_retries),

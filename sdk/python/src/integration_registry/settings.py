@@ -22,7 +22,7 @@ _PERCENT = re.compile(r"\d{1,3}(?:\.\d{1,6})?")
 _HEADER = re.compile(r"[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,100}")
 _PATH = re.compile(r"/\S{0,3600}")
 _CUSTOM_METHOD = re.compile(r":[^/:]+/?$")
-_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 _PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")
 
 
@@ -169,6 +169,8 @@ class Contract:
     operations: tuple[Operation, ...] = ()
     operation: Operation | None = None
     """The operation whose settings `for_call` has applied."""
+    other_operations: tuple[Operation, ...] = ()
+    """Those that end like one of `operations`, but have the contract's settings. Only method and pattern count."""
 
     @property
     def has_shared_limits(self) -> bool:
@@ -206,11 +208,7 @@ class Contract:
             ]
             # /orders/7:refund matches /orders/{id}, but may be an operation that isn't listed.
             resource_path = _CUSTOM_METHOD.sub("", relative_path)
-            if (
-                method not in _SAFE_METHODS
-                and resource_path != relative_path
-                and first.pattern.fullmatch(resource_path)
-            ):
+            if method not in SAFE_METHODS and resource_path != relative_path and first.pattern.fullmatch(resource_path):
                 candidates.append(replace(first, idempotent=None, retry=self.retry))
         if relative_path != path:
             candidates += [other for other in operations if _is_never_repeated(other) and _names_base_path(other, path)]
@@ -468,16 +466,20 @@ def _parse_contract(name: str, part: _Part, mode: Mode, *, can_share: bool) -> C
         errors=tuple(_parse_error_row(part, index, row) for index, row in enumerate(part.items("errors"))),
         retry_budget=_parse_optional(part, "retry_budget", _parse_retry_budget, None),
         max_concurrent_calls=limits.integer("max_concurrent_calls", bounds.WHOLE["rate_limit.max_concurrent_calls"]),
-        operations=tuple(
-            _parse_operation(part, index, row, mode) for index, row in enumerate(part.items("operations"))
-        ),
+        operations=_parse_operations(part, "operations", mode),
+        other_operations=_parse_operations(part, "other_operations", mode),
     )
 
 
-def _parse_operation(contract: _Part, index: int, row: Any, mode: Mode) -> Operation:
+def _parse_operations(contract: _Part, name: str, mode: Mode) -> tuple[Operation, ...]:
+    rows = enumerate(contract.items(name))
+    return tuple(_parse_operation(contract, f"{name}[{index}]", row, mode) for index, row in rows)
+
+
+def _parse_operation(contract: _Part, place: str, row: Any, mode: Mode) -> Operation:
     if not isinstance(row, Mapping):
-        raise contract.build_error(f"operations[{index}]", "is not an object")
-    part = _Part(contract.path_of(f"operations[{index}]"), row)
+        raise contract.build_error(place, "is not an object")
+    part = _Part(contract.path_of(place), row)
     path = part.text("path", _PATH) or part.required_text("path")
     literals = _PARAMETERS.split(path.rstrip("/"))
     return Operation(

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /**
  * How a consumer calls a provider. The endpoint, the idempotency header, the breaker and the retry budget may be null.
  * {@code maxConcurrentCalls} is 0 if there is no such limit. {@code idempotent} is also true if the design record
- * doesn't say; {@code isDeclaredIdempotent} is not.
+ * doesn't say; {@code isDeclaredIdempotent} is not. {@code otherOperations} end like one of {@code operations}, but
+ * have the contract's settings: only their methods and paths count.
  */
 public record Contract(
     String name,
@@ -23,7 +24,27 @@ public record Contract(
     RetryBudget retryBudget,
     int maxConcurrentCalls,
     List<Operation> operations,
-    boolean isDeclaredIdempotent) {
+    boolean isDeclaredIdempotent,
+    List<Operation> otherOperations) {
+
+  public Contract(
+      String name,
+      String endpoint,
+      boolean idempotent,
+      String idempotencyHeader,
+      Retry retry,
+      Breaker breaker,
+      List<Limit> limits,
+      Timeouts timeouts,
+      List<ErrorRow> errors,
+      RetryBudget retryBudget,
+      int maxConcurrentCalls,
+      List<Operation> operations,
+      boolean isDeclaredIdempotent) {
+    this(
+        name, endpoint, idempotent, idempotencyHeader, retry, breaker, limits, timeouts, errors, retryBudget,
+        maxConcurrentCalls, operations, isDeclaredIdempotent, List.of());
+  }
 
   public Contract(
       String name,
@@ -145,7 +166,7 @@ public record Contract(
     boolean isIdempotent = operation.idempotent == null ? idempotent : operation.idempotent;
     return new Contract(
         name, endpoint, isIdempotent, idempotencyHeader, operation.retry, breaker, limits, operation.timeouts, errors,
-        retryBudget, maxConcurrentCalls, operations, isDeclaredIdempotent);
+        retryBudget, maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations);
   }
 
   /** Returns the row of the error table for a status. An exact status takes precedence over a range. */

@@ -5,7 +5,9 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +22,7 @@ final class OperationMatcher {
 
   private OperationMatcher() {}
 
-  /** Returns the timeouts of the best match under any base URL, and only the repeats that all matches allow. */
+  /** Returns the best match under any base URL. A write only gets the repeats that all matches allow. */
   static Optional<Operation> select(Contract contract, HttpRequest request, String baseUrl) {
     if (contract.operations().isEmpty()) {
       return Optional.empty();
@@ -28,23 +30,80 @@ final class OperationMatcher {
     String path = request.uri().getRawPath();
     String base = baseUrl == null ? contract.endpoint() : baseUrl;
     String ownBase = base == null ? "" : readBasePath(URI.create(base));
-    Optional<Operation> selected = select(contract, request.method(), path, ownBase);
+    Optional<Operation> exact = select(contract, request.method(), path, ownBase);
     Optional<String> endpointPath = findEndpointPath(contract, request.uri());
-    if (endpointPath.equals(Optional.of(ownBase))) {
-      return selected;
+    if (endpointPath.isEmpty()) {
+      return selectByEndings(exact, contract, request.method(), path, ownBase);
     }
-    for (String prefix : endpointPath.map(List::of).orElseGet(() -> listPrefixes(path))) {
-      Operation other = select(contract, request.method(), path.substring(prefix.length()), "").orElse(null);
-      if (other == null) {
-        continue;
+    if (endpointPath.get().equals(ownBase)) {
+      return exact;
+    }
+    Operation other = select(contract, request.method(), removeBase(path, endpointPath.get()), "").orElse(null);
+    if (other == null) {
+      return exact;
+    }
+    return Optional.of(exact.isPresent() ? limitRepeats(exact.get(), other) : limitRepeats(other, createOrdinary(contract)));
+  }
+
+  /** Away from the signed endpoint, any beginning of the path may be a gateway's or a version's prefix. */
+  private static Optional<Operation> selectByEndings(
+      Optional<Operation> exact, Contract contract, String method, String path, String base) {
+    Map<String, Operation> byEnding = new HashMap<>();
+    for (String ending : listEndings(path)) {
+      select(contract, method, ending, "").ifPresent(match -> byEnding.put(ending, match));
+    }
+    if (byEnding.isEmpty()) {
+      return exact;
+    }
+    Optional<Operation> best = exact.or(() -> guess(contract, method, path, base, byEnding));
+    boolean isKnownRead = best.isPresent() && SAFE_METHODS.contains(method);
+    Operation ordinary = createOrdinary(contract);
+    Operation selected = exact.orElseGet(() -> limitRepeats(best.orElse(ordinary), ordinary));
+    for (Operation match : byEnding.values()) {
+      if (!isKnownRead || Boolean.FALSE.equals(match.idempotent())) {
+        selected = limitRepeats(selected, match);
       }
-      boolean fitsAnything = endpointPath.isEmpty() && hasOnlyParameters(other);
-      boolean isBest = selected.isEmpty() && !fitsAnything;
-      Operation current = selected.orElse(
-          new Operation(other.name(), other.method(), null, other.path(), contract.retry(), contract.timeouts()));
-      selected = Optional.of(isBest ? limitRepeats(other, current) : limitRepeats(current, other));
     }
-    return selected;
+    return Optional.of(selected);
+  }
+
+  /** Returns the listed operation with most segments, unless the base URL shows a better one. */
+  private static Optional<Operation> guess(
+      Contract contract, String method, String path, String base, Map<String, Operation> byEnding) {
+    Operation ordinary = createOrdinary(contract);
+    String relativePath = removeBase(path, base);
+    String endpointPath = contract.endpoint() == null ? "" : readBasePath(URI.create(contract.endpoint()));
+    String belowEndpoint = removeBase(relativePath, endpointPath);
+    if (!belowEndpoint.equals(relativePath)) {
+      return Optional.of(byEnding.getOrDefault(belowEndpoint, ordinary));
+    }
+    List<Operation> others = filterByMethod(contract.otherOperations(), method);
+    if (others.stream().anyMatch(other -> matches(other, relativePath))) {
+      return Optional.of(ordinary);
+    }
+    for (String ending : listEndings(path)) {
+      Operation match = byEnding.get(ending);
+      if (match != null && !hasOnlyParameters(match)) {
+        return Optional.of(match);
+      }
+      if (others.stream().anyMatch(other -> matches(other, ending) && !hasOnlyParameters(other))) {
+        return Optional.of(ordinary);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns an operation that only carries the contract's settings. */
+  private static Operation createOrdinary(Contract contract) {
+    return new Operation(null, null, null, null, contract.retry(), contract.timeouts());
+  }
+
+  private static List<Operation> filterByMethod(List<Operation> operations, String method) {
+    return operations.stream().filter(operation -> operation.method() == null || operation.method().equals(method)).toList();
+  }
+
+  private static String removeBase(String path, String base) {
+    return (path + "/").startsWith(base + "/") ? path.substring(base.length()) : path;
   }
 
   /** Returns the signed endpoint's path if the URI lies below it. Without a path, only the host can tell. */
@@ -65,13 +124,13 @@ final class OperationMatcher {
     return operation.path().pattern().replace("[^/]+", "").matches("(\\\\[QE]|[/?])*");
   }
 
-  /** Away from the signed endpoint, any beginning of the path may be a gateway's or a version's prefix. */
-  private static List<String> listPrefixes(String path) {
-    List<String> bases = new ArrayList<>();
+  /** The longest comes first. */
+  private static List<String> listEndings(String path) {
+    List<String> endings = new ArrayList<>();
     for (int slash = path.indexOf('/'); slash >= 0 && slash < path.length() - 1; slash = path.indexOf('/', slash + 1)) {
-      bases.add(path.substring(0, slash));
+      endings.add(path.substring(slash));
     }
-    return bases;
+    return endings;
   }
 
   private static String readBasePath(URI base) {
@@ -98,10 +157,8 @@ final class OperationMatcher {
 
   static Optional<Operation> select(Contract contract, String method, String fullPath, String basePath) {
     String base = basePath.endsWith("/") ? basePath.substring(0, basePath.length() - 1) : basePath;
-    String path = (fullPath + "/").startsWith(base + "/") ? fullPath.substring(base.length()) : fullPath;
-    List<Operation> operations = contract.operations().stream()
-        .filter(operation -> operation.method() == null || operation.method().equals(method))
-        .toList();
+    String path = removeBase(fullPath, base);
+    List<Operation> operations = filterByMethod(contract.operations(), method);
     List<Operation> candidates = new ArrayList<>();
     Operation first = operations.stream().filter(operation -> matches(operation, path)).findFirst().orElse(null);
     if (first != null) {

@@ -98,7 +98,8 @@ final class SettingsParser {
         parseRetryBudget(contract.get("retry_budget")),
         contract.get("rate_limit").get("max_concurrent_calls").integer(1, 1_000_000, 0),
         contract.get("operations").list(this::parseOperation),
-        contract.get("idempotent").bool(false));
+        contract.get("idempotent").bool(false),
+        contract.get("other_operations").list(this::parseOperation));
   }
 
   private Contract.Operation parseOperation(Field operation) {
