@@ -46,13 +46,13 @@ final class Alarm {
       alarm.stop();
     }
     if (System.nanoTime() - deadline >= 0) {
-      Threads.WORKERS.execute(() -> Blocking.discard(content));
+      Blocking.discardSoon(content, abort);
       throw createTimeout();
     }
     return content;
   }
 
-  private static HttpTimeoutException createTimeout() {
+  static HttpTimeoutException createTimeout() {
     return new HttpTimeoutException("the provider didn't respond in time");
   }
 

@@ -1,7 +1,7 @@
 package integrationregistry;
 
 import java.io.IOException;
-import java.net.http.HttpTimeoutException;
+import java.net.SocketTimeoutException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -15,13 +15,9 @@ import org.slf4j.LoggerFactory;
 /** Puts a time limit on reading a body. It is read in another thread, because most streams ignore an interrupt. */
 final class Blocking {
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+  private static final long DISCARD_MS = 250;
 
   private Blocking() {}
-
-  static <T> T run(Callable<T> work, long nanos) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + nanos;
-    return run(work, () -> deadline - System.nanoTime());
-  }
 
   /** The time left may grow. Work that takes too long is interrupted, and its result is closed if it still has one. */
   static <T> T run(Callable<T> work, LongSupplier nanosLeft) throws IOException, InterruptedException {
@@ -45,11 +41,14 @@ final class Blocking {
         }
       }
       abandon(task, outcome);
-      throw new HttpTimeoutException("the provider didn't respond in time");
+      throw Alarm.createTimeout();
     } catch (InterruptedException e) {
       abandon(task, outcome);
       throw e;
     } catch (ExecutionException e) {
+      if (nanosLeft.getAsLong() <= 0 && e.getCause() instanceof SocketTimeoutException) {
+        throw Alarm.createTimeout(); // the transport's timeout was shortened to the same time
+      }
       if (e.getCause() instanceof RuntimeException failure) {
         throw failure;
       }
@@ -64,6 +63,15 @@ final class Blocking {
     outcome.cancel(false);
     outcome.thenAcceptAsync(Blocking::discard, Threads.WORKERS); // it may have arrived just now
     task.cancel(true);
+  }
+
+  /** Closes a response in another thread. Some clients first read its body to the end, so a slow one is aborted. */
+  static void discardSoon(Object content, Runnable abort) {
+    Threads.WORKERS.execute(() -> {
+      Future<?> timer = Threads.after(DISCARD_MS, TimeUnit.MILLISECONDS, abort);
+      discard(content);
+      timer.cancel(false);
+    });
   }
 
   static void discard(Object content) {

@@ -40,6 +40,8 @@ final class Call<T> implements AutoCloseable {
   BodyProgress body;
   /** Whether another client's transport may have followed a redirect in the last attempt. Null if the JDK's sends. */
   BooleanSupplier transportRedirectCheck;
+  /** Aborts the last attempt in another client's blocking transport. */
+  Runnable abortTransport = () -> {};
 
   private final HttpClient client;
   /** Null unless the call's operation states whether it is idempotent. */
@@ -382,8 +384,7 @@ final class Call<T> implements AutoCloseable {
 
   private void discardResponse() {
     if (response != null && isStreamed) {
-      T content = response.body();
-      Threads.WORKERS.execute(() -> Blocking.discard(content)); // some clients first read the body to its end
+      Blocking.discardSoon(response.body(), abortTransport);
     } else if (response != null) {
       Blocking.discard(response.body());
     }

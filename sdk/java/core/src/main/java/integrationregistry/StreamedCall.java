@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
@@ -39,6 +41,8 @@ public final class StreamedCall<T extends AutoCloseable> {
   }
 
   private final Call<T> call;
+  /** Held by the worker that reads or closes the body. Most streams break if two threads use them at once. */
+  private final Lock bodyLock = new ReentrantLock();
   private HttpRequest attempt;
   private AttemptHandle handle;
   private volatile boolean isBodyRead;
@@ -108,7 +112,8 @@ public final class StreamedCall<T extends AutoCloseable> {
   /** Returns the attempt's error, or null. */
   private IOException sendAttempt(Sender<T> sender) throws IOException {
     attempt = call.startAttempt();
-    handle = new AttemptHandle(attempt.timeout());
+    handle = new AttemptHandle(attempt.timeout(), timeLeft());
+    call.abortTransport = handle::abort;
     handle.checkRedirectsWith(call::followsRedirects); // unless the adapter knows better
     call.transportRedirectCheck = handle::mayBeRedirected;
     try {
@@ -138,13 +143,7 @@ public final class StreamedCall<T extends AutoCloseable> {
     LongSupplier nanosLeft =
         () -> (hasHeaders.get() ? timeLeft() : timeForHeaders()).orElse(Contract.Timeouts.NONE).toNanos();
     try {
-      return Blocking.run(() -> exchange.run(() -> hasHeaders.set(true)), nanosLeft);
-    } catch (HttpTimeoutException e) {
-      Threads.WORKERS.execute(handle::abort);
-      throw e;
-    } catch (InterruptedException e) {
-      Threads.WORKERS.execute(handle::abort);
-      throw restoreInterrupt();
+      return runOrAbort(() -> exchange.run(() -> hasHeaders.set(true)), nanosLeft);
     } finally {
       if (hasHeaders.get()) {
         call.progress.receiveHeaders();
@@ -156,7 +155,7 @@ public final class StreamedCall<T extends AutoCloseable> {
   public <R> R awaitBody(Step<R> step) throws IOException {
     startRead();
     try {
-      return isBodyRead ? step.run() : runWithin(timeLeft(), step);
+      return isBodyRead || timeLeft().isEmpty() ? step.run() : runOrAbort(() -> readAlone(step), this::measureNanosLeft);
     } catch (IOException | RuntimeException e) {
       if (TransportAttempt.findTimeout(e) != null) {
         end(e);
@@ -195,9 +194,14 @@ public final class StreamedCall<T extends AutoCloseable> {
       if (limit.isEmpty() || isBodyRead) {
         response.close();
       } else {
-        CompletableFuture.runAsync(() -> Blocking.discard(response), Threads.WORKERS)
-            .completeOnTimeout(null, limit.get().toNanos(), TimeUnit.NANOSECONDS)
-            .join();
+        var closing = new CompletableFuture<Boolean>();
+        Threads.WORKERS.execute(() -> {
+          closeAlone(response);
+          closing.complete(true);
+        });
+        if (!closing.completeOnTimeout(false, limit.get().toNanos(), TimeUnit.NANOSECONDS).join()) {
+          Threads.WORKERS.execute(call.abortTransport);
+        }
       }
     } finally {
       end(null);
@@ -222,14 +226,42 @@ public final class StreamedCall<T extends AutoCloseable> {
     return Duration.ofNanos(Math.max(0, limit.toNanos() - elapsedNanos));
   }
 
-  private static <R> R runWithin(Optional<Duration> limit, Step<R> step) throws IOException {
-    if (limit.isEmpty()) {
-      return step.run();
-    }
+  private long measureNanosLeft() {
+    return timeLeft().orElseThrow().toNanos();
+  }
+
+  private <R> R runOrAbort(Step<R> step, LongSupplier nanosLeft) throws IOException {
     try {
-      return Blocking.run(step::run, limit.get().toNanos());
+      return Blocking.run(step::run, nanosLeft);
+    } catch (HttpTimeoutException e) {
+      Threads.WORKERS.execute(call.abortTransport);
+      throw e;
     } catch (InterruptedException e) {
+      Threads.WORKERS.execute(call.abortTransport);
       throw restoreInterrupt();
+    }
+  }
+
+  private <R> R readAlone(Step<R> read) throws IOException {
+    bodyLock.lock();
+    try {
+      return read.run();
+    } finally {
+      bodyLock.unlock();
+    }
+  }
+
+  /** Waits for a read that outlived the call. If nothing else ends that read, closing the body may. */
+  private void closeAlone(Closeable response) {
+    boolean isLocked = false;
+    try {
+      isLocked = bodyLock.tryLock(measureNanosLeft() > 0 ? 0 : call.progress.attemptNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    Blocking.discard(response);
+    if (isLocked) {
+      bodyLock.unlock();
     }
   }
 

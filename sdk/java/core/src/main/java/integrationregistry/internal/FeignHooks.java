@@ -2,6 +2,7 @@ package integrationregistry.internal;
 
 import feign.Client;
 import feign.Request;
+import feign.Response;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.net.HttpURLConnection;
@@ -24,7 +25,7 @@ public final class FeignHooks {
     Optional<Client> hookedClient = switch (own.getClass().getName()) {
       case "feign.okhttp.OkHttpClient" -> OkHttpHooks.copyClientOf(own).flatMap(transport -> rebuild(own, transport));
       case "feign.hc5.ApacheHttp5Client" -> ApacheHooks.wrapClientOf(own).flatMap(transport -> rebuild(own, transport));
-      case "feign.http2client.Http2Client" -> Optional.of(own); // an interrupt aborts it
+      case "feign.http2client.Http2Client" -> Optional.of(hookJdkClient(own));
       case "feign.Client$Default", "feign.Client$Proxied", "feign.DefaultClient" -> copyDefaultClient(own);
       case BALANCERS + "FeignBlockingLoadBalancerClient", BALANCERS + "RetryableFeignBlockingLoadBalancerClient" ->
           PrivateFields.find(own, Client.class).flatMap(transport -> rebuild(own, wrap(transport)));
@@ -34,6 +35,15 @@ public final class FeignHooks {
       int readMs = AttemptHandle.current().shortenMs(options.readTimeoutMillis());
       return own.execute(request, shortenConnectTimeout(options, readMs));
     });
+  }
+
+  /** An interrupt aborts the JDK's client only until the headers have arrived. */
+  private static Client hookJdkClient(Client own) {
+    return (request, options) -> {
+      Response response = own.execute(request, options);
+      AttemptHandle.current().closeOnAbort(response);
+      return response;
+    };
   }
 
   /** Calls the adapter's longest constructor with another transport, and otherwise with what the adapter has. */
@@ -63,7 +73,10 @@ public final class FeignHooks {
           return connection;
         }
       };
-      return (request, options) -> copy.execute(request, shortenConnectTimeout(options, options.readTimeoutMillis()));
+      return (request, options) -> {
+        int readMs = AttemptHandle.current().shortenBodyMs(options.readTimeoutMillis());
+        return copy.execute(request, shortenConnectTimeout(options, readMs));
+      };
     });
   }
 

@@ -17,7 +17,7 @@ import org.springframework.http.client.ClientHttpRequestFactory;
 /** Connects the requests of a service's own factory to the current {@link AttemptHandle}. */
 record HookedRequestFactory(ClientHttpRequestFactory own) implements ClientHttpRequestFactory {
   private static final String SPRINGS_CHAIN = "org.springframework.http.client.InterceptingClientHttpRequest";
-  private static final int MAX_WRAPPERS = 32;
+  static final int MAX_WRAPPERS = 32;
   private static final boolean HAS_APACHE = Libraries.hasClass("org.apache.hc.client5.http.classic.HttpClient");
   private static final boolean HAS_JETTY = Libraries.hasClass("org.eclipse.jetty.client.transport.HttpRequest");
   private static final boolean HAS_OK_HTTP = Libraries.hasClass("okhttp3.OkHttpClient");
@@ -57,7 +57,7 @@ record HookedRequestFactory(ClientHttpRequestFactory own) implements ClientHttpR
     return request;
   }
 
-  /** An interrupt is enough to abort the JDK's client and Reactor Netty. */
+  /** An interrupt is enough to abort the JDK's client and Reactor Netty before the headers. */
   private static void watch(ClientHttpRequest request) {
     AttemptHandle handle = AttemptHandle.current();
     handle.checkRedirectsWith(() -> !FollowedRedirects.areRuledOutBy(request));

@@ -98,6 +98,7 @@ public final class LiveFilter implements ExchangeFilterFunction {
   private static Mono<Transport.Reply<ClientResponse>> read(ClientResponse response) {
     var headers = Requests.convertHeaders(response.headers().asHttpHeaders());
     return response.body((message, context) -> message.getBody())
+        .doFinally(end -> Transfers.stopIfCancelled(end, response))
         .collect(ByteArrayOutputStream::new, Buffers::drain)
         .map(body -> response.mutate().body(readBody -> Buffers.wrap(body.toByteArray())).build())
         .map(copy -> new Transport.Reply<>(copy.statusCode().value(), headers, copy));

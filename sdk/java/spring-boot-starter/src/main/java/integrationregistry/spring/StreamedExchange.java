@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.web.reactive.function.client.ClientRequest;
 import org.springframework.web.reactive.function.client.ClientResponse;
@@ -18,7 +19,7 @@ import reactor.util.context.ContextView;
 
 /** One call of a WebClient in the mode signed. Its response streams, and the connector's errors arrive as they are. */
 final class StreamedExchange {
-  private static final Duration DISCARD_TIME = Duration.ofSeconds(1);
+  private static final Duration DISCARD_TIME = Duration.ofMillis(250);
 
   private final StreamedCall<Answer> call;
   private final ClientRequest request;
@@ -26,7 +27,8 @@ final class StreamedExchange {
   private record Answer(ClientResponse response) implements AutoCloseable {
     @Override
     public void close() {
-      response.releaseBody().timeout(DISCARD_TIME).onErrorComplete().subscribe();
+      response.releaseBody().doFinally(end -> Transfers.stopIfCancelled(end, response))
+          .timeout(DISCARD_TIME).onErrorComplete().subscribe();
     }
   }
 
@@ -43,7 +45,8 @@ final class StreamedExchange {
   Mono<ClientResponse> send(ExchangeFunction next, ContextView context) {
     var transport = new ConnectorTransport<>(request, next, context, response -> Mono.just(createReply(response)));
     return Mono.fromFuture(call.sendAsync(transport))
-        .map(reply -> reply.body().response().mutate().body(this::watch).build())
+        .map(reply -> reply.body().response())
+        .map(response -> response.mutate().body(body -> watch(body, response)).build())
         .onErrorMap(IOException.class, error -> restoreError(error, transport.ownError));
   }
 
@@ -52,8 +55,8 @@ final class StreamedExchange {
     return new Transport.Reply<>(response.statusCode().value(), headers, new Answer(response));
   }
 
-  private Flux<DataBuffer> watch(Flux<DataBuffer> body) {
-    return Flux.defer(() -> limit(body))
+  private Flux<DataBuffer> watch(Flux<DataBuffer> body, ClientResponse response) {
+    return Flux.defer(() -> call.timeLeft().map(time -> limit(body, time, response)).orElse(body))
         .doOnSubscribe(subscription -> call.startRead())
         .doOnNext(buffer -> call.startRead())
         .doOnError(call::end)
@@ -61,9 +64,13 @@ final class StreamedExchange {
         .doOnCancel(() -> call.end(null));
   }
 
-  private Flux<DataBuffer> limit(Flux<DataBuffer> body) {
-    Mono<Void> timeout = Mono.error(() -> new HttpTimeoutException("the response body didn't arrive in time"));
-    return call.timeLeft().map(time -> body.takeUntilOther(Mono.delay(time).then(timeout))).orElse(body);
+  /** The error follows afterwards, because takeUntilOther would pass one on without cancelling the body. */
+  private static Flux<DataBuffer> limit(Flux<DataBuffer> body, Duration time, ClientResponse response) {
+    var isLate = new AtomicBoolean();
+    Mono<DataBuffer> timeout = Mono.error(() -> new HttpTimeoutException("the response body didn't arrive in time"));
+    return body.doFinally(end -> Transfers.stopIfCancelled(end, response))
+        .takeUntilOther(Mono.delay(time).doOnNext(tick -> isLate.set(true)))
+        .concatWith(Mono.defer(() -> isLate.get() ? timeout : Mono.empty()));
   }
 
   private Throwable restoreError(IOException error, Throwable ownError) {

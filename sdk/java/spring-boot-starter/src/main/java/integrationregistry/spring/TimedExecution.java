@@ -47,6 +47,7 @@ record TimedExecution(
   private ClientHttpResponse begin(HttpRequest request, byte[] body) throws IOException {
     AttemptHandle.current().checkRedirectsWith(() -> true); // unless a hook knows better
     ClientHttpResponse response = execution.execute(isFullMode || call.mayResend() ? watch(request) : request, body);
+    AttemptHandle.current().closeOnAbort(() -> stopTransfer(response));
     try {
       response.getStatusCode(); // HttpURLConnection only waits for the response here
       AttemptHandle.current().ruleOutRedirectsIf(() -> FollowedRedirects.areRuledOutBy(unwrap(response)));
@@ -54,6 +55,17 @@ record TimedExecution(
     } catch (IOException | RuntimeException e) {
       response.close();
       throw e;
+    }
+  }
+
+  /** The JDK's client and Reactor Netty stop when their stream is closed. Closing Spring's response would drain it. */
+  private static void stopTransfer(ClientHttpResponse response) throws IOException {
+    ClientHttpResponse own = response;
+    for (int depth = 0; depth < HookedRequestFactory.MAX_WRAPPERS; depth++) {
+      own = unwrap(own);
+    }
+    if (own.getClass().getSimpleName().matches("(Jdk|Reactor)ClientHttpResponse")) {
+      own.getBody().close();
     }
   }
 
