@@ -11,6 +11,12 @@ SOURCES = Path(__file__).parent / "java_clients"
 SPRING_CLOUD_BY_BOOT = {"3.5.16": "2025.0.0", "4.2.0": "2026.0.0"}
 DEFAULT_FEIGN_CLIENT = "-Dspring.cloud.openfeign.httpclient.hc5.enabled=false"
 """Spring Cloud would choose Apache's client, which has retries of its own."""
+UNKNOWN_CLIENT = "Feign on an unknown client"
+CONFIGURED_CLIENTS = (
+    *(f"Feign on {name}" for name in ("OkHttp", "Apache", "JDK", "URLConnection", "balanced Apache")),
+    *(f"RestClient on {name}" for name in ("Apache", "JDK", "Jetty", "Netty", "URLConnection")),
+    *("RestTemplate on Apache", "WebClient on JDK", "WebClient on Netty", "JDK", "JDK async", UNKNOWN_CLIENT),
+)
 
 
 def find_example(text: str) -> str:

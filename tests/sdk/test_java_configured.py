@@ -8,16 +8,11 @@ from typing import Any
 
 import pytest
 
-from tests.sdk.java_programs import SPRING_CLOUD_BY_BOOT, compile_program
+from server.places import PROJECT
+from tests.sdk.java_programs import CONFIGURED_CLIENTS, SPRING_CLOUD_BY_BOOT, UNKNOWN_CLIENT, compile_program
 
 pytestmark = pytest.mark.long("sdks")
 
-UNKNOWN = "Feign on an unknown client"
-CLIENTS = (
-    *(f"Feign on {name}" for name in ("OkHttp", "Apache", "JDK", "URLConnection", "balanced Apache")),
-    *(f"RestClient on {name}" for name in ("Apache", "JDK", "Jetty", "Netty", "URLConnection")),
-    *("RestTemplate on Apache", "WebClient on JDK", "WebClient on Netty", "JDK", "JDK async", UNKNOWN),
-)
 RETRY = {"max_retries": 2, "delays_ms": [0], "retry_on_statuses": [429, 503], "retry_on_network_errors": True}
 NEVER_REPEATED = {
     "retry": RETRY,
@@ -89,7 +84,7 @@ def observations(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPa
     classes = ("Configured", "ConfiguredClients", "ScriptedProvider", "FixedBalancer")
     command = compile_program(request.param, folder, *classes)
     calls = {}
-    for scenario, client in product(SCENARIOS, CLIENTS):
+    for scenario, client in product(SCENARIOS, CONFIGURED_CLIENTS):
         call, settings = SCENARIOS[scenario]
         for mode, setting in [(None, "nothing"), *product(MODES, settings)]:
             setup = {"client": client, "mode": mode, "settings": json.dumps(SETTINGS[setting])}
@@ -107,14 +102,14 @@ def list_pairs(observations: Observations, client: str, scenario: str) -> list[t
     return [(name, plain, observations[client, scenario, mode, name]) for mode, name in product(MODES, settings)]
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 def test_each_attempt_has_its_callers_identity(observations: Observations, client: str) -> None:
     for setting, plain, live in list_pairs(observations, client, "users"):
         assert len(plain.requests) == 3
         assert live.requests == sorted(plain.requests * (3 if setting == "retry" else 1)), setting
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 @pytest.mark.parametrize("scenario", SLOW_PATHS)
 def test_a_signed_timeout_ends_the_call(observations: Observations, client: str, scenario: str) -> None:
     for setting, plain, live in list_pairs(observations, client, scenario):
@@ -123,11 +118,11 @@ def test_a_signed_timeout_ends_the_call(observations: Observations, client: str,
             assert 0.9 < live.seconds < 2.5, setting
             assert {"HttpTimeoutException", "HttpConnectTimeoutException"} & set(live.errors)
             assert len(live.requests) <= (2 if scenario == "slow-redirects" else 1)
-        elif scenario == "stalled-body" and client != UNKNOWN:
+        elif scenario == "stalled-body" and client != UNKNOWN_CLIENT:
             assert live.errors == plain.errors
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 @pytest.mark.parametrize("scenario", ["own retry's wait", "own retry of a timeout"])
 def test_a_signed_total_ends_the_clients_own_retries(observations: Observations, client: str, scenario: str) -> None:
     for _, _, live in list_pairs(observations, client, scenario):
@@ -135,7 +130,7 @@ def test_a_signed_total_ends_the_clients_own_retries(observations: Observations,
         assert len(live.requests) == 1
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 @pytest.mark.parametrize("scenario", ["own timeout", "own timeout of a body"])
 def test_the_clients_own_timeout_stays(observations: Observations, client: str, scenario: str) -> None:
     for setting, plain, live in list_pairs(observations, client, scenario):
@@ -143,21 +138,31 @@ def test_the_clients_own_timeout_stays(observations: Observations, client: str, 
         assert live.seconds < plain.seconds + 1.5, setting
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 @pytest.mark.parametrize("scenario", [*REDIRECTS, "origin", "gateway", "deep base"])
 def test_a_write_that_may_be_done_is_not_repeated(observations: Observations, client: str, scenario: str) -> None:
     for setting, plain, live in list_pairs(observations, client, scenario):
         assert 1 <= live.writes <= max(plain.writes, 2 if scenario == "moved-429" else 1), setting
 
 
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", CONFIGURED_CLIENTS)
 @pytest.mark.parametrize("scenario", ["429", "refused", "429 without redirects", "refused without redirects"])
 def test_a_write_that_had_no_effect_is_repeated(observations: Observations, client: str, scenario: str) -> None:
-    hides_redirects = {UNKNOWN, "Feign on JDK", "WebClient on JDK"}
+    hides_redirects = {UNKNOWN_CLIENT, "Feign on JDK", "WebClient on JDK"}
     if scenario == "refused":
         hides_redirects |= {"JDK", "JDK async", "RestClient on JDK", "RestClient on Netty"}
     is_in_doubt = client in hides_redirects and "without" not in scenario
     assert observations[client, scenario, "signed", "retry"].attempts == (1 if is_in_doubt else 3)
+
+
+@pytest.mark.parametrize("client", [client for client in CONFIGURED_CLIENTS if " on " in client])
+def test_the_manual_names_the_exceptions_of_a_signed_timeout(observations: Observations, client: str) -> None:
+    section = (PROJECT / "sdk/java/README.md").read_text().partition("### The exception of a signed timeout")[2]
+    row = next(line for line in section.splitlines() if line.startswith("|") and client.split()[0] in line)
+    for scenario, cell in zip(("hang", "stalled-body"), row.split("|")[2:4], strict=True):
+        errors = observations[client, scenario, "signed", "total"].errors
+        assert f"`{errors[0]}`" in cell
+        assert errors[-1] == "HttpTimeoutException"
 
 
 def test_no_caller_is_left_interrupted(observations: Observations) -> None:

@@ -6,6 +6,7 @@ import java.io.File;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.stream.Stream;
 
 /** Makes the calls of calls.json with configured clients, and writes what happened to observations.json. */
 public class Configured {
@@ -17,10 +18,7 @@ public class Configured {
   public static void main(String[] arguments) throws Exception {
     var json = new ObjectMapper();
     Call[] calls = json.readValue(new File("calls.json"), Call[].class);
-    // Loading classes must not use up a call's time.
-    for (String client : Arrays.stream(calls).map(Call::client).distinct().toList()) {
-      observe(new Call(client, "full", "{}", "POST", "", "/200", List.of("first"), 20_000, false, true));
-    }
+    loadClasses(Arrays.stream(calls).map(Call::client));
     var pending = new ArrayList<FutureTask<Object>>();
     for (Call call : calls) {
       var observation = new FutureTask<>(() -> observe(call));
@@ -35,6 +33,13 @@ public class Configured {
     }
     json.writeValue(new File("observations.json"), observations);
     System.exit(0);
+  }
+
+  /** Loading classes must not use up a call's time. */
+  static void loadClasses(Stream<String> clients) throws Exception {
+    for (String client : clients.distinct().toList()) {
+      observe(new Call(client, "full", "{}", "POST", "", "/200", List.of("first"), 20_000, false, true));
+    }
   }
 
   private static Object observe(Call call) throws Exception {

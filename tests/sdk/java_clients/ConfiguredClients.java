@@ -11,11 +11,13 @@ import java.util.*;
 import java.util.concurrent.*;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.*;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.client.*;
 import org.springframework.http.client.reactive.*;
 import org.springframework.web.client.*;
 import org.springframework.web.reactive.function.client.WebClient;
+import reactor.netty.resources.ConnectionProvider;
 
 /** Clients with a base URL, a timeout, retries and redirects of their own, whose transport names the thread's user. */
 record ConfiguredClients(Configured.Call call, LiveHttpClient live, String baseUrl, Duration timeout) {
@@ -45,9 +47,15 @@ record ConfiguredClients(Configured.Call call, LiveHttpClient live, String baseU
     String[] names = call.client().split(" on ");
     return switch (names[0]) {
       case "Feign" -> buildFeign(createFeignClient(names[1]));
-      case "RestClient" -> buildRestClient(createFactory(names[1]));
+      case "RestClient", "Bodiless RestClient" -> buildRestClient(createFactory(names[1]));
       case "RestTemplate" -> buildTemplate(new BufferingClientHttpRequestFactory(createFactory(names[1])));
       case "WebClient" -> buildWebClient(names[1]);
+      case "LiveRequestFactory" -> () -> RestClient.builder().requestFactory(new LiveRequestFactory(live)).build()
+          .get().uri(baseUrl + call.path()).retrieve().body(String.class);
+      case "LiveConnector" -> () -> WebClient.builder().clientConnector(new LiveConnector(live)).build()
+          .get().uri(baseUrl + call.path()).retrieve().bodyToMono(String.class).block();
+      case "LiveFeignClient" -> () -> LiveFeignClient.builder(live.withBaseUrl(baseUrl)).target(Api.class, baseUrl)
+          .get(URI.create(baseUrl + call.path()));
       default -> buildJdk();
     };
   }
@@ -89,7 +97,10 @@ record ConfiguredClients(Configured.Call call, LiveHttpClient live, String baseU
   private Callable<?> buildRestClient(ClientHttpRequestFactory factory) {
     RestClient own = RestClient.builder().baseUrl(baseUrl).requestFactory(factory).build();
     RestClient client = live == null ? own : new LiveInterceptor(live).wrap(own);
-    return () -> client.method(HttpMethod.valueOf(call.method())).uri(call.path()).retrieve().body(String.class);
+    return () -> {
+      var response = client.method(HttpMethod.valueOf(call.method())).uri(call.path()).retrieve();
+      return call.client().startsWith("Bodiless") ? response.toBodilessEntity() : response.body(String.class);
+    };
   }
 
   private Callable<?> buildTemplate(ClientHttpRequestFactory factory) {
@@ -157,7 +168,7 @@ record ConfiguredClients(Configured.Call call, LiveHttpClient live, String baseU
   }
 
   private reactor.netty.http.client.HttpClient createNetty() {
-    var client = reactor.netty.http.client.HttpClient.newConnection().responseTimeout(timeout);
+    var client = reactor.netty.http.client.HttpClient.create(ConnectionProvider.create("own", 1)).responseTimeout(timeout);
     return call.follows() ? client.followRedirect((request, response) -> response.status().code() / 100 == 3) : client;
   }
 
@@ -165,6 +176,7 @@ record ConfiguredClients(Configured.Call call, LiveHttpClient live, String baseU
     var config = RequestConfig.custom().setRedirectsEnabled(call.follows())
         .setResponseTimeout(call.own_timeout_ms(), TimeUnit.MILLISECONDS).build();
     var builder = HttpClients.custom().setDefaultRequestConfig(config)
+        .setConnectionManager(PoolingHttpClientConnectionManagerBuilder.create().setMaxConnPerRoute(1).build())
         .addRequestInterceptorFirst((request, entity, context) -> request.setHeader("X-User", readUser()));
     return (call.own_retries() ? builder : builder.disableAutomaticRetries()).build();
   }
