@@ -28,12 +28,12 @@ from tests.sdk.languages import install_node_packages, require_java
 
 pytestmark = pytest.mark.long("sdks")
 
+SPRING_CLIENTS = ("spring", "interceptor", "filter")
 CLIENTS = {
     "python": ("sync", "async"),
     "node": ("fetch", "node-fetch", "undici"),
-    "java": ("sync", "async"),
+    "java": ("sync", "async", *SPRING_CLIENTS),
 }
-"""With Spring, the harness reads no body, and cancels instead of timing out. test_java_whole_calls.py has Spring."""
 SLOW_BODY, SLOW_HEADERS, OUTAGE = Reply(body=b"1234", drip_s=0.7), Reply(after_s=2.8), Reply(503)
 REPLIES = {
     "production": [*[OUTAGE] * 10, *[SLOW_BODY] * 3, SLOW_HEADERS, Reply(after_s=1.1)],
@@ -71,6 +71,7 @@ class Service:
         answers += self.harness.query("call_together", count=len(replies), gap_ms=15, **call)["answers"]
         self.provider.will(SLOW_HEADERS)
         answers.append(self.harness.query("call", timeout_ms=OWN_TIMEOUT_MS, **call))
+        assert self.harness.query("call", **call).get("status") == 200, "the faults have harmed a healthy call"
         self.harness.query("stop")
         return sum(answer.get("status") != 200 for answer in answers)
 
@@ -142,4 +143,6 @@ def test_a_proposed_timeout_fails_no_call_and_a_typed_one_as_many_as_stated(serv
         assert lost_in_two_rounds > 0
         assert lost_in_two_rounds in read_stated_range(sentences, environment)
     failures = 2 * unsigned["production"] + shortened["production"]
+    if service.options["face"] in SPRING_CLIENTS:
+        failures -= 3  # in each round, their own timeout cancels one call, and a cancelled call is no failure
     assert count_shown_failures(author.get(f"/integrations/{slug}/")) == failures

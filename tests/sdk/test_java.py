@@ -84,7 +84,7 @@ def check_redirects_of_rest_client(bench: Bench) -> None:
     ], outcomes
 
 
-def test_java_sdk_passes_every_contract_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_java_sdk_passes_the_sample_of_cases(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
     monkeypatch.setenv("CONTRACT_JDBC_URL", build_jdbc_url())
     # Cases that don't depend on the speed of a new JVM come first.

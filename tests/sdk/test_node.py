@@ -27,7 +27,7 @@ def _tools() -> None:
     install_node_packages()
 
 
-def test_node_sdk_passes_every_contract_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_sdk_passes_the_sample_of_cases(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CONTRACT_DATABASE_URL", owner_url())
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
     cases = [*SAMPLE, *select_cases(OTHER_FACES)]

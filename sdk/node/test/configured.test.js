@@ -14,7 +14,7 @@ import nodeFetch from "node-fetch";
 import { fetch as undiciFetch } from "undici";
 import { OfflineRegistry } from "../src/index.js";
 
-const [OWN_TIMEOUT_MS, LIMIT_MS, LATE_MS, STALL_MS] = [700, 800, 1_500, 3_000];
+const [OWN_TIMEOUT_MS, LIMIT_MS, LATE_MS, STALL_MS] = [700, 1_200, 1_500, 3_000];
 const retry = { max_retries: 1, delays_ms: [0], retry_on_statuses: [429, 503], retry_on_network_errors: true };
 const never = { method: "POST", path: "/refunds", idempotent: false, retry };
 const SETTINGS = {
@@ -144,19 +144,10 @@ test("a signed setting keeps the identity, the writes and the deadline of config
       for (const [mode, setting] of signed) {
         const live = observe(provider, send, situation, mode, setting);
         runs.push(Promise.all([live, plain, setting, mode, client, situation]));
-        await sleep(8);
+        await sleep(25); // calls that all start at once would spend their time waiting for the processor
       }
     }
   }
-  const differences = [];
-  for (const run of await Promise.all(runs)) {
-    let [live, plain, setting, mode, client, situation] = run;
-    if (!live.strangers && !isRight(live, plain, setting)) {
-      // Hundreds of calls at once can miss a deadline on a busy machine, so this pair runs again alone.
-      plain = await observe(provider, CLIENTS[client], situation);
-      live = await observe(provider, CLIENTS[client], situation, mode, setting);
-    }
-    if (!isRight(live, plain, setting)) differences.push([live, plain, setting, mode, client, situation]);
-  }
+  const differences = (await Promise.all(runs)).filter(([live, plain, setting]) => !isRight(live, plain, setting));
   assert.equal(differences.length, 0, differences.map((run) => JSON.stringify(run)).join("\n"));
 });

@@ -13,7 +13,7 @@ import pytest
 from configured_clients import CLIENTS, USER, PlayingProvider
 from integration_registry import OfflineRegistry
 
-LIMIT_MS = 800
+LIMIT_MS = 1_200
 LATE_S = 1.5
 RETRY = {"max_retries": 1, "delays_ms": [0], "retry_on_statuses": [429, 503]}
 NEVER = {"method": "POST", "path": "/refunds", "idempotent": False, "retry": RETRY}
@@ -80,16 +80,10 @@ def list_differences(clients, modes, settings):
         runs = {}
         for client, situation, signed in product(clients, SITUATIONS, [(), *product(modes, settings)]):
             runs[client, situation, *signed] = pool.submit(observe, provider, client, situation, *signed)
-            time.sleep(0.02)  # calls that all start at once would spend their time waiting for the processor
-    differences, repeats_end_at = [], time.monotonic() + 120
+            time.sleep(0.04)  # calls that all start at once would spend their time waiting for the processor
+    differences = []
     for client, situation, mode, setting in product(clients, SITUATIONS, modes, settings):
         live, plain = runs[client, situation, mode, setting].result(), runs[client, situation].result()
-        may_repeat = not live.strangers and live.writes <= 1 and time.monotonic() < repeats_end_at
-        if may_repeat and not is_right(live, plain, situation, setting):
-            # Many calls at once can miss a deadline on a busy machine, so this pair runs again alone.
-            with PlayingProvider() as provider:
-                plain = observe(provider, client, situation)
-                live = observe(provider, client, situation, mode, setting)
         if not is_right(live, plain, situation, setting):
             differences.append(f"{client}, {situation}, {mode}, {setting}: {live}, but plain: {plain}")
     return "\n".join(differences)

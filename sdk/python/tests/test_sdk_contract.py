@@ -28,7 +28,7 @@ def build_command(name: str) -> list[str]:
     return [sys.executable, str(CONTRACT / f"harness_{name}.py")]
 
 
-def test_the_python_sdk_passes_every_case() -> None:
+def test_the_python_sdk_passes_the_sample_of_cases() -> None:
     results = list(run(build_command("python"), SAMPLE, {}, jobs=8))
     assert [
         (outcome.case.name, outcome.problem or outcome.skipped)

@@ -270,6 +270,11 @@ public final class Harness {
       return describeFailure(e);
     } catch (ExecutionException | ResourceAccessException | WebClientRequestException e) {
       return describeFailure(e.getCause());
+    } catch (RuntimeException e) {
+      if (e.getCause() instanceof IOException failure) {
+        return describeFailure(failure); // Reactor wraps the error of a body
+      }
+      throw e;
     }
   }
 
@@ -280,7 +285,8 @@ public final class Harness {
     if (face.equals("filter")) {
       var request = web.method(HttpMethod.valueOf(method)).uri(path);
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
-      Mono<Integer> status = request.exchangeToMono(response -> Mono.just(response.statusCode().value()));
+      Mono<Integer> status = request.exchangeToMono(response ->
+          response.bodyToMono(byte[].class).thenReturn(response.statusCode().value()));
       return status.timeout(Duration.ofMillis(timeoutMs), Mono.empty())
           .blockOptional()
           .orElseThrow(() -> new HttpTimeoutException("the caller's timeout"));
@@ -290,7 +296,10 @@ public final class Harness {
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
       var timer = Threads.after(timeoutMs, TimeUnit.MILLISECONDS, Thread.currentThread()::interrupt);
       try {
-        return request.exchange((sentRequest, response) -> response.getStatusCode().value());
+        return request.exchange((sentRequest, response) -> {
+          response.getBody().readAllBytes();
+          return response.getStatusCode().value();
+        });
       } finally {
         timer.cancel(false);
         Thread.interrupted();
