@@ -23,6 +23,10 @@ public final class AttemptHandle {
   private volatile Runnable abort = () -> {};
   private volatile BooleanSupplier redirectCheck = () -> true;
 
+  public AttemptHandle(Optional<Duration> limit) {
+    this(limit, Optional.empty());
+  }
+
   public AttemptHandle(Optional<Duration> limit, Optional<Duration> bodyLimit) {
     this.limit = limit;
     this.bodyLimit = bodyLimit;
@@ -31,7 +35,7 @@ public final class AttemptHandle {
   /** Returns the handle of the attempt that this thread is sending, or one that nobody reads. */
   public static AttemptHandle current() {
     AttemptHandle handle = CURRENT.get();
-    return handle == null ? new AttemptHandle(Optional.empty(), Optional.empty()) : handle;
+    return handle == null ? new AttemptHandle(Optional.empty()) : handle;
   }
 
   /** Runs a step with this handle as the current one. An interceptor may make a call of its own meanwhile. */
