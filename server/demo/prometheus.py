@@ -33,7 +33,7 @@ class DemoPrometheus:
     def __init__(self, registry_url: str, token: str) -> None:
         self.note = STARTING
         """What the page of observations says. Empty once Prometheus has been read."""
-        self.registry_url, self.token = registry_url, token
+        self.registry_url, self.token = registry_url.rstrip("/"), token
         self.home = get_state_folder() / "prometheus"
         self.logs = get_state_folder() / "log"
         self.processes: list[Process] = []
