@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from functools import cached_property
 from itertools import chain
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from django.db.models import Q, Value
+from django.db.models import Value
 
 from console.document.answered_places import AnsweredNode
 from console.fields import lists
@@ -16,14 +16,12 @@ from registry.design.record.overview import CustomValue
 from registry.design.writing.identities import MARK
 from registry.design.writing.safe_to_repeat import read_answer
 from registry.models import Broker, CustomField, Environment, System, Team
-from registry.services.validation import is_storable
-from registry.support.names import derive_slug
+from registry.services.catalog_names import MODELS
 
 P = TypeVar("P", bound=AnsweredNode)
 SAFE_TO_REPEAT = "contracts.*.idempotent"
 MAX_SUGGESTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
-MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
 
 
 class Names:
@@ -108,17 +106,6 @@ def list_slugs(node: AnsweredNode) -> list[str]:
     if node.spec.is_list:
         return list(node.stored)
     return [node.stored] if node.stored else []
-
-
-def find_slugs(kind: str, name: str) -> list[str]:
-    """Return the entries of the catalog that a typed name may mean."""
-    if not is_storable(name):
-        return []
-    entries = MODELS[kind].objects.filter(Q(name__iexact=name) | Q(slug=derive_slug(name)))
-    names = dict(entries.values_list("slug", "name"))
-    if name in names:
-        return [name]
-    return [slug for slug in names if names[slug].casefold() == name.casefold()] or list(names)
 
 
 def load_names(*records: DesignRecord) -> tuple[dict[str, str], dict[str, str], set[str]]:

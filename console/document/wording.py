@@ -3,9 +3,10 @@
 import re
 
 from console.document.nodes import Node
-from console.document.pickers import MODELS, Names
+from console.document.pickers import Names
 from registry.design.fields.specs import Spec
 from registry.design.record.repeats import is_safe_by_nature
+from registry.services.catalog_names import MODELS
 
 
 def format_value(node: Node, names: Names) -> str:

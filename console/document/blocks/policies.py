@@ -8,7 +8,7 @@ from console.document import safety
 from console.document.blocks.lists import ListBlock, NewLine
 from console.document.inputs import statuses, typed_values
 from console.document.nodes import Block, Node
-from console.document.pickers import Names, find_slugs
+from console.document.pickers import Names
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.derived_values import list_named_operations
@@ -16,6 +16,7 @@ from registry.design.record.findings import Problem
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
 from registry.design.writing.deriving import fits_strategy
 from registry.formats.pasted import PastedItem
+from registry.services.catalog_names import find_slugs
 
 _IN_A_ROW = re.compile(r"([0-9]+) (?:(?:failures |errors )?in a row|consecutive(?: failures| errors)?)", re.IGNORECASE)
 _RANGE = re.compile(r"\w ?(?:[-–—]|\.\.) ?[0-9]|\b(?:to|between) [0-9]")

@@ -10,12 +10,13 @@ from console.document.editing.clipboard import PastedTable, parse_table
 from console.document.editing.columns import Column, normalize_label, parse_cell, parse_header
 from console.document.inputs import typed_values
 from console.document.nodes import NEW_ROW, Node
-from console.document.pickers import MODELS, Names
+from console.document.pickers import Names
 from registry.design.fields.specs import Spec, get_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.formats.importers.documents.phrases import find_choice
+from registry.services.catalog_names import MODELS
 
 _ADDED_WORDS = {"escalate": "escalate", "retry_with_backoff": "back"}
 """What an action says beyond a plain "Retry" or "Do not retry"."""

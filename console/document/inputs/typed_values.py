@@ -14,6 +14,7 @@ from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.note_tables import convert_cells
+from registry.services import catalog_names
 from registry.support.names import derive_slug
 
 
@@ -76,7 +77,7 @@ def _to_plain(node: Node, text: str, names: pickers.Names) -> Any:
     if definition := names.find_custom_field(node):
         # A value that doesn't fit its type is saved, and gets a finding.
         return definition.normalize(text) or text
-    if node.spec.suggestions not in pickers.MODELS:
+    if node.spec.suggestions not in catalog_names.MODELS:
         return parse_control(node.spec, statuses.respell(node, text))
     if node.spec.is_list:
         typed_names = lists.split_names(text)[: MAX_LIST_LENGTH + 1]
@@ -88,7 +89,7 @@ def _find_slug(node: Node, name: str, names: pickers.Names) -> str:
     stated_slugs = dict(zip(names.list_names(node), pickers.list_slugs(node), strict=True))
     if name in stated_slugs:
         return stated_slugs[name]
-    slugs = pickers.find_slugs(node.spec.suggestions, name)
+    slugs = catalog_names.find_slugs(node.spec.suggestions, name)
     if len(slugs) == 1:
         return slugs[0]
     if slugs:

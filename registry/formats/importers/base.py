@@ -175,6 +175,8 @@ class ImportOptions:
     """Whether a time without a unit gets that of its field, as in 0.5.0. A program can't be asked."""
     ticked_lines: Collection[int] | None = None
     """The lines whose live values a person takes despite other words. None takes all, and lists their words."""
+    find_slugs: Callable[[str, str], list[str]] | None = None
+    """Returns the catalog's "systems", "teams" or "environments" that a name may mean."""
 
 
 @dataclass(frozen=True, slots=True)

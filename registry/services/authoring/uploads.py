@@ -5,8 +5,9 @@ logged.
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from functools import cache
 from typing import Any
 
 from django.db import transaction
@@ -19,6 +20,7 @@ from registry.formats import importers
 from registry.formats.importers import Folder, ImportOptions, ImportResult
 from registry.formats.importers.reading.folders import in_file
 from registry.models import Person, Upload
+from registry.services.catalog_names import find_slugs
 from registry.support.errors import Invalid
 
 RETENTION = timedelta(days=1)
@@ -80,6 +82,7 @@ def find(key: uuid.UUID, *, by: Person) -> Upload | None:
 
 def read(content: bytes, filename: str, format: str = "", options: ImportOptions = ImportOptions()) -> ImportResult:  # noqa: A002, B008
     """Parse a file or zip archive. Raises Invalid with the position of the error."""
+    options = replace(options, find_slugs=cache(find_slugs))
     with convert_errors():
         return importers.read_folder(
             Folder.from_upload(content, "" if filename == PASTED else filename), format or None, options

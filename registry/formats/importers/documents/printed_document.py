@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from registry.design.record.monitoring import Metric
 
-from .blocks import Block, Heading, Pair, Table, to_plain_text
+from .blocks import Block, Heading, Pair, Table, strip_markdown, to_plain_text
 from .markdown import MarkdownReader
 from .measures import build_field_parser
 from .template import ValueParser, Values, single_parser
@@ -53,6 +53,14 @@ COLUMNS = {
     ("routes", "target"): single_parser("target"),
 }
 """The page's columns that the template doesn't have."""
+CATALOG_COLUMNS = {
+    ("overview", "System"): "systems",
+    ("overview", "Team"): "teams",
+    ("topics", "Producer"): "systems",
+    ("saga", "Service"): "systems",
+    ("environments", "Environment"): "environments",
+}
+"""The page shows their names, and the record has their slugs."""
 _FOOTER = re.compile(r"Content hash [0-9a-f]{64} · Page\b")
 _CHAPTER = re.compile(rf"## \d (?:{'|'.join(PLACES)})")
 _ITALIC = re.compile(r"\*[^*].*\*")
@@ -107,7 +115,19 @@ class PrintedReader(MarkdownReader):
         if _ITALIC.fullmatch(raw):
             self.note_left_out(line, f"{label} has an answer in place of a value: {raw.strip('*')}")
             return None
-        return super().read(line, label, raw, parser)
+        values = super().read(line, label, raw, parser)
+        kind = CATALOG_COLUMNS.get((self.place, label))
+        if not values or not kind or not self.options.find_slugs:
+            return values
+        name = strip_markdown(raw)
+        slugs = self.options.find_slugs(kind, name)
+        if len(slugs) > 1:
+            self.note_left_out(line, f"Several {kind} are called {name}.")
+            return None
+        if slugs:
+            return dict.fromkeys(values, slugs[0])
+        self.note_guessed(line, "", f"{name} is not among the catalog's {kind}. Check the imported name.")
+        return values
 
     def _enter_place(self, block: Heading) -> None:
         self.heading = f"{block.number} {block.title}".strip()

@@ -3,8 +3,9 @@
 import pytest
 
 from registry.design.record import documents
-from registry.formats.importers import ImportOptions, read
-from registry.formats.importers.reading.conversion import convert
+from registry.formats.importers import ImportOptions
+from registry.models import Environment, System, Team
+from registry.services.authoring import uploads
 from tests.full_record import FULL
 from tests.registry.formats.exporters.samples import export, load_demo
 
@@ -38,17 +39,33 @@ def iter_values(part, path=()):
 
 def check_import(record):
     """Return the API's import, which like the console's has no value that the record lacks."""
-    text, _ = convert(export("docx", record))
+    content = export("docx", record)
     stated = set(iter_values(documents.dump(record)))
-    for ticked_lines in (frozenset(), None):
-        imported = read(text, "a.md", options=ImportOptions(ticked_lines=ticked_lines))
+    for ticked_lines in (frozenset[int](), None):
+        imported = uploads.read(content, "a.docx", options=ImportOptions(ticked_lines=ticked_lines))
         assert set(iter_values(imported.document)) - stated == set()
     return imported
+
+
+def fill_catalog(record):
+    """The export shows these names, which say nothing of their slugs."""
+    for number, party in enumerate(record.parties):
+        System.objects.get_or_create(slug=party.system, defaults={"name": f"Product {number}"})
+        Team.objects.get_or_create(slug=party.team, defaults={"name": f"Crew {number}"})
+    Environment.objects.create(slug="staging", name="Rehearsal", position=1)
+
+
+def test_a_name_that_two_systems_have_is_left_out():
+    record = load_demo()["orders-to-loyalty"]
+    fill_catalog(record)
+    System.objects.update(name="Shop")
+    assert "Several systems are called Shop." in str(check_import(record).left_out)
 
 
 @pytest.mark.parametrize("slug", ["every field", *load_demo()])
 def test_the_word_export_imports_with_no_wrong_value(slug):
     record = load_demo().get(slug, FULL)
+    fill_catalog(record)
     imported = check_import(record)
     copy = documents.parse(imported.document)
     assert (copy.parties, copy.topics, copy.saga.steps) == (record.parties, record.topics, record.saga.steps)
