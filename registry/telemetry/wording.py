@@ -39,7 +39,8 @@ def format_percentile(percentile: Range) -> str:
     if not percentile.low:
         return f"at most {high}"
     if percentile.high > NARROW_RANGE * percentile.low:
-        return f"{low} to {high}"
+        number, _, unit = low.partition(" ")
+        return f"{number if high.partition(' ')[2] == unit else low} to {high}"
     return f"about {format_ms(int(percentile.likely))}"
 
 

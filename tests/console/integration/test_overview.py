@@ -98,7 +98,7 @@ def test_the_table_has_the_values_of_the_charts(approved, ann, report):
     assert "No data in this period." in text(sign_in(ann).get(url))
     report(2, 100)
     report(1, 300, 10)
-    assert "200.0 5.0 50 ms to 100 ms 50 ms to 100 ms" in text(sign_in(ann).get(url))
+    assert "200.0 5.0 50 to 100 ms 50 to 100 ms" in text(sign_in(ann).get(url))
 
 
 def test_the_overview_says_what_needs_attention(approved, ann, report):

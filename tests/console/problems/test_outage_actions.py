@@ -125,7 +125,7 @@ def test_ending_the_override_that_causes_failures_comes_first(service, approved,
     assert list_actions(oncall)[0] == "End override"
 
 
-@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, "500 ms to 1 s"), (7, "25 ms to 50 ms")])
+@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, "500 ms to 1 s"), (7, "25 to 50 ms")])
 def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99_range):
     service.run(1, good=240, slow=240)
     service.run(fast_minutes, good=240)

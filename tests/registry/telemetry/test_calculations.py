@@ -71,7 +71,7 @@ def test_estimates_say_what_settings_would_have_done_and_how_coarse_they_are():
         for estimate in list_estimates(contract, "production", Summary.from_json(summary.to_json()))
     }
     p99 = summary.estimate_p99_ms()
-    assert p99 and format_p99(p99) == "p99 1 s to 3 s"
+    assert p99 and format_p99(p99) == "p99 1 to 3 s"
     assert summary.estimate_share_slower(2_000) == pytest.approx((0, 0.02, 0.04))
     assert estimates["Limit"].measured == "At most 1,200 a minute from one instance"
     assert estimates["Expected load"].measured == "Usually 60 a minute, at most 1,200"

@@ -55,7 +55,7 @@ def test_error_budget_covers_a_month_and_latency_the_last_hour(approved: Integra
     calls = history.load_calls(approved.pk, now - timedelta(hours=1), now)[production_id]
     # 1,900 of the last 2,000 calls took 50 to 100 ms, the others 500 to 1,000 ms.
     assert calls and (calls.traffic["p50_ms"], calls.traffic["p99_ms"]) == (76, 500)
-    assert calls.latency_ranges == {"p50_ms": "50 ms to 100 ms", "p99_ms": "500 ms to 1 s"}
+    assert calls.latency_ranges == {"p50_ms": "50 to 100 ms", "p99_ms": "500 ms to 1 s"}
 
 
 def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
@@ -79,8 +79,8 @@ def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
     [
         (3, False, "at most 3 ms"),
         (5_100, False, "about 5099 ms"),
-        (12_000, False, "10 s to 12 s"),
-        (12_000, True, "10 s to 30 s"),
+        (12_000, False, "10 to 12 s"),
+        (12_000, True, "10 to 30 s"),
         (45_000, True, "above 30 s"),
     ],
 )

@@ -83,13 +83,13 @@ def test_differences_show_both_values_and_are_announced_once(cora):
         observe(Calls(per_minute=500, failure_share=0.02, shares=SLOW))
         assert list_entries("different", "title", "designed", "observed") == [
             ("Error level missed", "at most 1 % errors, 99 % available", "2 % of calls failed"),
-            ("Latency level missed", "p99 1 s", "p99 2.5 s to 5 s"),
+            ("Latency level missed", "p99 1 s", "p99 2.5 to 5 s"),
             ("Load near the limit", "600 a minute", "up to 500 a minute from one instance"),
             ("Load above the expected", "120 a minute", "500 a minute"),
             (
                 "Timeout below the measured p99",
                 "attempt timeout 2 s, read timeout 2 s",
-                "p99 2.5 s to 5 s",
+                "p99 2.5 to 5 s",
             ),
         ]
         comparing.compare(at=timezone.now() + timedelta(days=8))
