@@ -252,3 +252,16 @@ def test_the_list_of_tokens_shows_the_pin(issue_service_token, ada, client_for):
     issue_service_token("order-service", "staging")
     listed = client_for(ada).get("/api/v1/service-tokens").json()["items"]
     assert [token["pinned_release"] for token in listed] == ["0.5.0", None]
+
+
+def test_the_hidden_list_of_a_route_follows_its_metrics(catalog, ann):
+    metrics = [{"name": "declined", "condition": "above", "threshold": "1"}, {"name": "late", "type": "gauge"}]
+    route = {"condition": "Any", "channel": "slack", "target": "#a"}
+    monitoring = {"metrics": metrics, "alert_routes": [route | {"alerts": ["declined", "late"]}]}
+    integrations.create(name="Vendor", slug="vendor", document={"monitoring": monitoring}, by=ann)
+    client = connect(ann, "0.8.0")
+    assert client.get(DRAFT).json()["monitoring"]["alert_routes"] == [route]
+    save(client, lambda document: document["monitoring"]["alert_routes"][0].update(condition="Errors"))
+    save(client, lambda document: document["monitoring"]["metrics"][0].update(name="rejected"))
+    stored = save(client, lambda document: document["monitoring"]["metrics"].pop())
+    assert stored["monitoring"]["alert_routes"][0]["alerts"] == ["rejected"]

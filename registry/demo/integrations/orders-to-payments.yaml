@@ -508,15 +508,24 @@ document:
         channel: pagerduty
         target: checkout-on-call
         escalation: On-call engineer at once; the team's lead after 15 minutes
+        alerts: [integration_orders_payments_circuit_open]
       - condition: Circuit breaker open
         channel: slack
         target: '#checkout-alerts'
         escalation: Read by the team; nobody is woken
-      - condition: Error rate > 2 %
+        alerts: [integration_orders_payments_circuit_open]
+      - condition: Error rate > 2 %, or error budget
         channel: pagerduty
         target: checkout-on-call
         escalation: On-call engineer
-      - condition: Error rate > 2 %
+        alerts: [integration_orders_payments_error_rate, error_budget_1h, error_budget_6h]
+      - condition: Error rate > 2 %, or error budget
         channel: slack
         target: '#payments-alerts'
         escalation: The payments on-call engineer looks within 15 minutes
+        alerts: [integration_orders_payments_error_rate, error_budget_1h, error_budget_6h, error_budget_3d]
+      - condition: Slow calls, or a failed check
+        channel: slack
+        target: '#checkout-alerts'
+        escalation: Read by the team; nobody is woken
+        alerts: [integration_orders_payments_latency_p99_ms, synthetic_check]

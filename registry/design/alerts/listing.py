@@ -1,7 +1,7 @@
 """The alerts of a design record: each metric's own condition, and how fast the error budget is used."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
@@ -124,6 +124,14 @@ def list_alerts(record: DesignRecord) -> Iterator[Alert | Omission]:
         yield Omission("alert of open circuit breakers", reason)
     yield from _list_burn_rate_alerts(record, min(max(delays, default=0), MAX_BUDGET_DELAY_S))
     yield _build_check_alert()
+
+
+def label_by_key(alerts: Iterable[Alert]) -> dict[str, str]:
+    """Return what a route can list, each with the conditions of its alerts."""
+    labels: dict[str, list[str]] = {}
+    for alert in alerts:
+        labels.setdefault(alert.key, []).append(alert.label)
+    return {key: "; ".join(conditions) for key, conditions in labels.items()}
 
 
 def _list_metric_alerts(record: DesignRecord) -> Iterator[Alert | Omission]:

@@ -1,4 +1,4 @@
-"""Who is notified of which alert. The condition of a route is free text: its words name metrics."""
+"""Who is notified of which alert. A route lists its alerts, or else the words of its condition select them."""
 
 import hashlib
 import re
@@ -8,6 +8,7 @@ from typing import Protocol
 
 from ..quantities.plurals import join_words
 from ..record import DesignRecord
+from ..record.monitoring import AlertRoute
 from .listing import Alert, Omission, format_decimal, list_alerts
 from .signals import CUSTOM, SIGNALS
 
@@ -35,6 +36,7 @@ class Route:
     target: str
     escalation: str
     alerts: tuple[Alert, ...]
+    has_list: bool = False
 
     @property
     def receiver(self) -> str:
@@ -58,11 +60,25 @@ class Plan:
     def list_receivers(self, alert: Alert, *, can_page: bool = True) -> list[str]:
         return sorted({route.receiver for route in self.find_routes(alert) if can_page or route.channel != "pagerduty"})
 
+    def has_list_for(self, receiver: str) -> bool:
+        return any(route.has_list for route in self.routes if route.receiver == receiver)
+
     def hash_alert(self, alert: Alert) -> str:
         """Return a short hash of when the alert fires and who gets it. It is the same in each version that has both."""
         condition = (alert.key, alert.is_histogram, alert.condition, format_decimal(alert.threshold), alert.for_seconds)
         traits = (condition, alert.severity, alert.scope, alert.excluded, self.list_receivers(alert))
         return hashlib.sha256(ascii(traits).encode()).hexdigest()[:8]
+
+
+@dataclass(frozen=True, slots=True)
+class WordMatching:
+    """What decides, besides the record, which alerts the words of a route select."""
+
+    slug: str = ""
+    follows_0_4: bool = False
+
+    def plan(self, record: DesignRecord) -> Plan:
+        return plan_alerts(record, self.slug, follows_0_4=self.follows_0_4)
 
 
 def can_page_in(environment: AnyEnvironment, environments: Iterable[AnyEnvironment]) -> bool:
@@ -91,13 +107,22 @@ def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -
             label = f"alert route {route.condition or 'without a condition'}"
             unrouted.append(Omission(label, "It needs a channel and a target that fits it."))
         else:
-            covered = match_alerts(route.condition or "", active_alerts, slug, follows_0_4=follows_0_4)
+            covered = select_alerts(route, active_alerts, slug, follows_0_4=follows_0_4)
             if not covered:
-                unrouted.append(Omission(f"alert route {route.condition}", "The record has no such alert."))
+                reason = "It lists no alert of the record." if route.alerts else "The record has no such alert."
+                unrouted.append(Omission(f"alert route {route.condition or 'without a condition'}", reason))
                 continue
-            routes.append(Route(channel, target, route.escalation or "", covered))
+            routes.append(Route(channel, target, route.escalation or "", covered, has_list=bool(route.alerts)))
     left_out = tuple(entry for entry in entries if isinstance(entry, Omission))
     return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
+
+
+def select_alerts(
+    route: AlertRoute, candidates: Sequence[Alert], slug: str, *, follows_0_4: bool = False
+) -> tuple[Alert, ...]:
+    if route.alerts:
+        return tuple(alert for alert in candidates if alert.key in route.alerts)
+    return match_alerts(route.condition or "", candidates, slug, follows_0_4=follows_0_4)
 
 
 def match_alerts(
@@ -107,12 +132,12 @@ def match_alerts(
 
     Words that name a kind of alert which the record doesn't have cover nothing, unless they also name a severity.
     """
-    words = _split_words(condition)
-    common = STOP_WORDS | _split_words(slug)
+    words = split_words(condition)
+    common = STOP_WORDS | split_words(slug)
     matches = [
         alert
         for alert in candidates
-        if words & (_split_words(alert.metric) - common if alert.signal is CUSTOM else alert.signal.words)
+        if words & (split_words(alert.metric) - common if alert.signal is CUSTOM else alert.signal.words)
     ]
     if not matches:
         matches = [alert for alert in candidates if alert.severity in words]
@@ -121,5 +146,5 @@ def match_alerts(
     return tuple(matches or candidates)
 
 
-def _split_words(text: str) -> frozenset[str]:
+def split_words(text: str) -> frozenset[str]:
     return frozenset(_WORD.findall(text.lower()))

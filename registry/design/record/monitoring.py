@@ -8,6 +8,8 @@ MetricType = Literal["counter", "gauge", "histogram"]
 Condition = Literal["above", "below", "equals"]
 Severity = Literal["critical", "high", "medium", "low"]
 Channel = Literal["pagerduty", "slack", "email", "webhook"]
+NO_ALERTS = "no alerts"
+"""The only entry of a route's list that has no alert. An empty list is the same as none, so the words would apply."""
 
 
 class Metric(Part):
@@ -72,6 +74,12 @@ class AlertRoute(Part):
     """The service, channel, mailbox or URL that receives it."""
     escalation: Line | None = optional_field("On-call engineer, then the team lead after 15 minutes")
     """Who responds, how quickly, and who is next."""
+    alerts: tuple[Line, ...] = list_field(
+        ["integration_orders_payments_circuit_open", "error_budget_1h"], title="Listed alerts"
+    )
+    """The alerts that it gets: names of metrics, error_budget_1h, error_budget_6h, error_budget_3d and synthetic_check,
+    or else “no alerts”. Without a list, the words of the condition select them.
+    """
 
     @property
     def item_key(self) -> str | None:

@@ -8,6 +8,7 @@ from ..record import DesignRecord, addresses
 from ..record.base import MAX_LIST_LENGTH, Part
 from ..record.contracts import Contract
 from ..record.events import Event
+from ..record.monitoring import NO_ALERTS
 from ..record.policy import Retry
 from ..record.topics import Topic
 from . import renames, safe_to_repeat
@@ -17,6 +18,7 @@ Item = TypeVar("Item", bound=Part)
 
 def derive(before: DesignRecord, edited: DesignRecord) -> DesignRecord:
     record = renames.follow_renames(before, edited)
+    record = unlist_deleted_metrics(before, record)
     for old_event, _, event in iter_changed(before.events, record.events):
         record = _follow_event(record, old_event, event)
     record = _fill_sides(before, record)
@@ -41,6 +43,19 @@ def find_system(record: DesignRecord, role: str) -> str | None:
     """Return the system in this role, if there is exactly one."""
     systems = [party.system for party in record.parties if party.role == role and party.system]
     return systems[0] if len(systems) == 1 else None
+
+
+def unlist_deleted_metrics(before: DesignRecord, record: DesignRecord) -> DesignRecord:
+    """A route whose last alert is deleted doesn't go back to its words."""
+    old_metrics, metrics = before.monitoring.metrics, record.monitoring.metrics
+    remaining = match(old_metrics, metrics)
+    deleted = {metric.name for index, metric in enumerate(old_metrics) if index not in remaining}
+    deleted -= {metric.name for metric in metrics}
+    for index, route in enumerate(record.monitoring.alert_routes):
+        if deleted.intersection(route.alerts):
+            keys = tuple(key for key in route.alerts if key not in deleted)
+            record = addresses.replace(record, f"monitoring.alert_routes.{index}.alerts", keys or (NO_ALERTS,))
+    return record
 
 
 def _fill_sides(before: DesignRecord, record: DesignRecord) -> DesignRecord:

@@ -1,4 +1,4 @@
-"""Lets references follow when a topic, a party, an operation, a header or an attachment gets another name."""
+"""Lets references follow when a topic, a party, an operation, a header, a metric or an attachment gets another name."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -32,6 +32,7 @@ SYSTEM_REFERENCES = (
 def follow_renames(before: DesignRecord, after: DesignRecord) -> DesignRecord:
     record: DesignRecord = replace_names(after, TOPIC_REFERENCES, find_renames(before.topics, after.topics))
     record = replace_names(record, SYSTEM_REFERENCES, find_renames(before.parties, after.parties))
+    record = follow_metric_names(before, record)
     for old_index, index in match(before.contracts, record.contracts).items():
         contract = _follow_in_contract(before.contracts[old_index], record.contracts[index])
         record = addresses.replace(record, f"contracts.{index}", contract)
@@ -39,6 +40,12 @@ def follow_renames(before: DesignRecord, after: DesignRecord) -> DesignRecord:
         old_link, new_link = (f"]({name.replace(' ', '%20')})" for name in (old_name, new_name))
         texts = {note.text: note.text.replace(old_link, new_link) for note in record.notes if note.text}
         record = replace_names(record, ["notes.*.text"], texts)
+    return record
+
+
+def follow_metric_names(before: DesignRecord, after: DesignRecord) -> DesignRecord:
+    metric_names = find_renames(before.monitoring.metrics, after.monitoring.metrics)
+    record: DesignRecord = replace_names(after, ["monitoring.alert_routes.*.alerts.*"], metric_names)
     return record
 
 

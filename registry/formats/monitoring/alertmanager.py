@@ -63,9 +63,35 @@ class _OutageRoute:
     slug: str
     route: dict[str, Any]
     siblings: list[dict[str, Any]]
-    covered: set[tuple[str, str]]
-    others: set[tuple[str, str]]
-    """These two have the metric and the severity of each alert of the integration."""
+    covered: list[Alert]
+    alerts: list[Alert]
+    """All alerts of the integration that can arrive at a shared route."""
+    has_list: bool
+
+    def can_share(self, matched: set[tuple[str, str]]) -> bool:
+        return self.has_list or matched.isdisjoint(_collect_pairs(self.alerts) - _collect_pairs(self.covered))
+
+
+def _collect_pairs(alerts: Iterable[Alert]) -> set[tuple[str, str]]:
+    return {(alert.metric, alert.severity) for alert in alerts}
+
+
+def _list_exclusions(
+    matched: Sequence[Alert], covered: Sequence[Alert], alerts: Sequence[Alert], *matchers: str
+) -> Iterator[dict[str, Any]]:
+    """Yield a child route for each unlisted alert that has one of the metrics and one of the severities of `matched`.
+
+    Narrower routes would split an outage into several incidents. Names are the last resort: a test alert has another.
+    """
+    metrics, severities = {alert.metric for alert in matched}, {alert.severity for alert in matched}
+    unlisted = {(alert.metric, alert.severity, alert.name) for alert in alerts}
+    unlisted -= {(alert.metric, alert.severity, alert.name) for alert in covered}
+    for metric, severity, name in sorted(unlisted):
+        if metric in metrics and severity in severities:
+            own_matchers = [*matchers, f'metric="{metric}"', f'severity="{severity}"']
+            if (metric, severity) in _collect_pairs(covered):
+                own_matchers.append(f'alertname="{name}"')
+            yield {"matchers": own_matchers, "receiver": UNROUTED}
 
 
 class SharedOutages:
@@ -74,27 +100,37 @@ class SharedOutages:
     def __init__(self) -> None:
         self.by_audience: dict[tuple[str, str], list[_OutageRoute]] = defaultdict(list)
 
-    def add(self, subject: Subject, plan: Plan, child_routes: list[dict[str, Any]]) -> None:
+    def add(self, variants: list[Variant], child_routes: list[dict[str, Any]]) -> None:
+        subject, plan = variants[0].subject, variants[0].plan
         if subject.follows_0_4 or len(subject.providers) != 1:
             return
         grouped = {child["receiver"]: child for child in child_routes if "group_by" in child}
+        arriving = list(plan.alerts)
+        for variant in variants[1:]:
+            if any(route.has_list for route in variant.plan.routes) and list(_list_routes(variant)) == child_routes:
+                arriving += variant.alerts
         for route, alerts in _group_by_receiver(plan):
             receiver = route.receiver
-            if covered := {(alert.metric, alert.severity) for alert in alerts if is_about_outage(alert)}:
-                others = {(alert.metric, alert.severity) for alert in plan.alerts} - covered
-                member = _OutageRoute(subject.slug, grouped[receiver], child_routes, covered, others)
+            if covered := [alert for alert in alerts if is_about_outage(alert)]:
+                has_list = plan.has_list_for(receiver)
+                member = _OutageRoute(subject.slug, grouped[receiver], child_routes, covered, arriving, has_list)
                 self.by_audience[subject.providers[0], receiver].append(member)
 
     def merge(self) -> Iterator[dict[str, Any]]:
         """Yield the shared routes, and take what they replace out of the integrations' own."""
         for candidates in self.by_audience.values():
-            metrics, severities = map(set, zip(*set().union(*(member.covered for member in candidates)), strict=True))
+            covered = list(itertools.chain.from_iterable(member.covered for member in candidates))
+            metrics, severities = map(set, zip(*_collect_pairs(covered), strict=True))
             matched = set(itertools.product(metrics, severities))
-            members = [member for member in candidates if matched.isdisjoint(member.others)]
+            members = [member for member in candidates if member.can_share(matched)]
             if len(members) < 2:
                 continue
+            exclusions: list[dict[str, Any]] = []
             for member in members:
                 member.siblings.remove(member.route)
+                if member.has_list:
+                    own_slug = f'integration="{member.slug}"'
+                    exclusions += _list_exclusions(covered, member.covered, member.alerts, own_slug)
             matchers = [
                 _match_one_of("integration", (member.slug.replace(".", "[.]") for member in members)),
                 _match_one_of("alertname", ALWAYS_MATCHED),
@@ -102,7 +138,10 @@ class SharedOutages:
                 _match_one_of("severity", severities),
                 *(matcher for matcher in members[0].route["matchers"] if matcher.startswith("environment")),
             ]
-            yield members[0].route | {"matchers": matchers, "group_by": ["environment"]}
+            shared_route = members[0].route | {"matchers": matchers, "group_by": ["environment"]}
+            if exclusions:
+                shared_route["routes"] = exclusions
+            yield shared_route
 
 
 def _match_own_alerts(subject: Subject, names: set[str]) -> list[str]:
@@ -136,7 +175,7 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
         matchers = match_integration(subject, own_names)
         if child_routes := list(_list_routes(main)):
             routes.append({"matchers": matchers, "routes": child_routes})
-            shared_outages.add(main.subject, main.plan, child_routes)
+            shared_outages.add(variants, child_routes)
         exceptions += _list_exceptions(matchers, variants)
     shared_routes = list(shared_outages.merge())
     routes = [*exceptions, *shared_routes, *(route for route in routes if route["routes"])]
@@ -219,7 +258,11 @@ def _build_route(route: Route, covered: Sequence[Alert], variant: Variant) -> di
     non_production = [environment.slug for environment in environments if not can_page_in(environment, environments)]
     if route.channel == "pagerduty" and non_production:
         matchers.append(f'environment!~"{"|".join(map(re.escape, sorted(non_production)))}"'.replace("\\", "\\\\"))
-    return {"matchers": matchers, "receiver": route.receiver, "continue": True}
+    child_route = {"matchers": matchers, "receiver": route.receiver, "continue": True}
+    plan = variant.plan
+    if plan.has_list_for(route.receiver) and (exclusions := list(_list_exclusions(covered, covered, plan.alerts))):
+        return child_route | {"routes": exclusions}
+    return child_route
 
 
 def _match_one_of(label: str, values: Iterable[str]) -> str:

@@ -5,8 +5,9 @@ from collections.abc import Sequence
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import Part
+from registry.design.record.monitoring import AlertRoute
 from registry.design.record.parties import Party
-from registry.design.writing import annotations
+from registry.design.writing import annotations, deriving, renames
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities, create_identity
 from registry.support import released_api
@@ -39,6 +40,8 @@ def keep(stored: DesignRecord, sent: DesignRecord, pinned_release: str) -> Desig
     if visible == sent:
         return stored
     completed = sent.model_copy(update=_find_kept_fields(stored, visible, sent))
+    if visible.monitoring.alert_routes != stored.monitoring.alert_routes:
+        completed = deriving.unlist_deleted_metrics(stored, renames.follow_metric_names(stored, completed))
     before = Draft(stored, Identities())
     after = Draft(completed, _follow_identities(visible, sent))
     return documents.parse(documents.dump(annotations.follow_places(before, after).record))
@@ -76,8 +79,20 @@ def _find_kept_fields(stored: Part, visible: Part, sent: Part) -> dict[str, obje
 
 def _complete_items(stored: Sequence[Part], visible: Sequence[Part], sent: Sequence[Part]) -> tuple[Part, ...]:
     parts = list(sent)
-    for index, origin in match(visible, sent).items():
+    for index, origin in _match_items(visible, sent).items():
         if _is_other_system(visible[origin], sent[index]):
             continue
         parts[index] = sent[index].model_copy(update=_find_kept_fields(stored[origin], visible[origin], sent[index]))
     return tuple(parts)
+
+
+def _match_items(visible: Sequence[Part], sent: Sequence[Part]) -> dict[int, int]:
+    """An alert route has too few values to stay similar. In its old place, its words or its target identify it."""
+    origins = match(visible, sent)
+    for index, (old, new) in enumerate(zip(visible, sent, strict=False)):
+        if not isinstance(old, AlertRoute) or not isinstance(new, AlertRoute):
+            break
+        is_unmatched = index not in origins and index not in origins.values()
+        if is_unmatched and (old.condition == new.condition or old.target == new.target):
+            origins[index] = index
+    return origins

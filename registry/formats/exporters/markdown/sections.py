@@ -237,8 +237,11 @@ def write_monitoring(record: DesignRecord) -> Iterator[Piece]:
     yield _write_tracing(section.tracing)
     yield BlockEnd("monitoring.tracing")
     yield write_heading(3, "7.3 Alert Routing")
-    routes = [(route.condition, _format_route(route), route.escalation) for route in section.alert_routes]
-    yield write_table(("Condition", "Alert Channel", "Escalation"), routes)
+    routes = [
+        (route.condition, _format_route(route), route.escalation, join_list(map(escape_name, route.alerts)))
+        for route in section.alert_routes
+    ]
+    yield write_table(("Condition", "Alert Channel", "Escalation"), routes, optional=("Listed Alerts",))
     yield BlockEnd("monitoring.alert_routes")
     yield write_bullets(("Automatic roll-back", {True: "yes", False: "no", None: None}[section.roll_back_on_alert]))
     if section.roll_back_on_alert is not None:

@@ -413,6 +413,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
             "condition": single_parser("condition"),
             "alert channel": parse_alert_route,
             "escalation": single_parser("escalation"),
+            "listed alerts": FieldParser("alerts", split_list),
         },
     ),
 }
