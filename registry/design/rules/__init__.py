@@ -8,7 +8,7 @@ from . import completeness
 from .interfaces import contracts, definitions, events
 from .texts import invisible_characters
 from .calls import keyless_writes, limits
-from .operating import monitoring
+from .operating import monitoring, alert_routes, alert_thresholds
 from .texts import notes
 from .calls import operation_policies
 from . import parties

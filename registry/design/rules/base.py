@@ -54,6 +54,8 @@ class Catalog:
     handovers: frozenset[str] = frozenset()
     """Each as the system, the team that the record names, and the team that has its rights, with spaces between."""
     has_binding_wider_checks: bool = False
+    slug: str = ""
+    """That of the record's integration, once it exists."""
 
 
 @dataclass(frozen=True)

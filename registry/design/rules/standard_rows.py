@@ -9,7 +9,8 @@ ENVIRONMENTS = ("local", "staging", "production")
 UNAVAILABLE_STATUSES = (502, 503)
 """The template retries these, and also lets them fail fast."""
 _METRIC = re.compile(
-    r"integration_.+_(?:requests_total|files_total|error_rate|latency_p99_ms|circuit_open|dlq_depth|consumer_lag)"
+    r"integration_.+_(?:requests_total|files_total|error_rate|latency_p99_ms|circuit_open|dlq_depth|consumer_lag"
+    r"|calls_refused_percent|call_data_missing)"
 )
 
 

@@ -22,6 +22,7 @@ from registry.models import (
     Handover,
     HouseRule,
     IndexedParty,
+    Integration,
     Membership,
     Organisation,
     Person,
@@ -324,8 +325,9 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     binding = Compatibility.objects.filter(has_binding_wider_checks=True).values_list(Value(""), Value("binding"))
     handover = Concat("system_slug", Value(" "), "named_team_slug", Value(" "), "team_slug")
     handovers = Handover.objects.filter(integration=integration_id).values_list(handover, Value("handover"))
+    slugs = Integration.objects.filter(pk=integration_id or 0).order_by().values_list("slug", Value("integration"))
     switches = (checklist, only_blanks, open_details, old_behaviour, binding)
-    names = list(team_names.union(environment_names, field_subjects, handovers, *switches))
+    names = list(team_names.union(environment_names, field_subjects, handovers, slugs, *switches))
     has_fields = (CustomField.Subject.INTEGRATION.value, "field") in names
     digests = [attachment.sha256 for attachment in record.attachments if attachment.sha256]
     return Catalog(
@@ -341,6 +343,7 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
         follows_0_4=("", "0.4.0") in names,
         has_binding_wider_checks=("", "binding") in names,
         handovers=frozenset(name for name, noun in names if noun == "handover"),
+        slug=next((slug for slug, noun in names if noun == "integration"), ""),
         house_rules=tuple(rule.parse() for rule in HouseRule.objects.all()),
         custom_fields=CustomField.load(CustomField.Subject.INTEGRATION) if has_fields else (),
         system_values={system: values for system, *_, values in rows},

@@ -1817,6 +1817,64 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"monitoring.alert_routes.0.alerts": None, "monitoring.alert_routes.0.condition": "Error rate > 5%"},
+        [
+            (
+                "alert-route-misleading",
+                "monitoring.alert_routes[Error rate > 5% by pagerduty].condition",
+                "Despite its words, the route gets 3 alerts of the error budget.",
+                "Tick its alerts.",
+            )
+        ],
+    ),
+    (
+        {"monitoring.alert_routes.0.alerts": ["circuit_open"]},
+        [
+            (
+                "listed-alert-unknown",
+                "monitoring.alert_routes[Circuit breaker open by pagerduty].alerts",
+                "The record has no alert for “circuit_open”.",
+                "Tick the route's alerts again, or complete the metric.",
+            )
+        ],
+    ),
+    (
+        {
+            "monitoring.alert_routes.0.alerts": None,
+            "monitoring.alert_routes.0.condition": "Breaker, errors, latency, lag",
+        },
+        [
+            (
+                "alert-for-nobody",
+                "monitoring.alert_routes",
+                "Nobody gets “Dead letters above 50 for 15 minutes” and “Synthetic check failed”.",
+                "Add a route, or tick each route's alerts.",
+            )
+        ],
+    ),
+    (
+        {"monitoring.metrics.2.name": "integration_latency_p99_ms", "monitoring.metrics.2.threshold": "0.8"},
+        [
+            (
+                "latency-alert-estimated",
+                "monitoring.metrics[integration_latency_p99_ms].threshold",
+                "Calls between 500 ms and 1 s can't be told apart, so the alert may be false.",
+                "Use 1 s.",
+            )
+        ],
+    ),
+    (
+        {"monitoring.metrics.5.unit": "seconds"},
+        [
+            (
+                "lag-alert-in-time",
+                "monitoring.metrics[integration_consumer_lag].unit",
+                "The threshold counts as 1000 messages, not as 1000 seconds.",
+                "State how many messages may wait.",
+            )
+        ],
+    ),
+    (
         {"monitoring.alert_routes.0.channel": "slack"},
         [
             (

@@ -255,6 +255,7 @@ SAMPLE: dict[str, Any] = {
                 "channel": "pagerduty",
                 "target": "checkout-on-call",
                 "escalation": "On-call engineer, team lead after 15 minutes",
+                "alerts": ["integration_circuit_open"],
             }
         ],
     },

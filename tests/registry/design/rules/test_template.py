@@ -51,6 +51,8 @@ def test_filled_template_only_gets_suggestions_about_the_authors_values(catalog:
     assert [(finding.code, finding.severity) for finding in findings] == [
         ("breaker-alert-never", "hint"),
         ("strict-with-dead-letters", "hint"),
+        ("latency-alert-estimated", "hint"),
+        ("alert-for-nobody", "hint"),
     ]
 
 

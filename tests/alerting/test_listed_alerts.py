@@ -1,0 +1,146 @@
+"""A route with a list gets exactly the listed alerts, as amtool judges the files. Words only propose a list."""
+
+import random
+import subprocess
+
+import pytest
+import yaml
+
+from registry.design.alerts.routes import plan_alerts
+from registry.design.record import documents
+from registry.design.rules import check
+from registry.formats.monitoring.alertmanager import build_configuration, render_alertmanager
+from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
+from registry.formats.monitoring.proof_rules import TEST_ALERT
+from tests.programs import find_program
+from tests.registry.formats.monitoring.subjects import build_subject
+
+ERRORS, LATENCY, BREAKER = "integration_error_rate", "integration_latency_p99_ms", "integration_circuit_open"
+LETTERS, LAG, CHECK = "integration_dlq_depth", "integration_consumer_lag", "synthetic_check"
+METRICS = [
+    {"name": ERRORS, "condition": "above", "threshold": "5", "lasting": "PT5M", "severity": "high"},
+    {"name": LATENCY, "condition": "above", "threshold": "1000", "severity": "medium"},
+    {"name": BREAKER, "condition": "equals", "threshold": "1", "severity": "critical"},
+    {"name": LETTERS, "condition": "above", "threshold": "0", "severity": "high"},
+    {"name": LAG, "condition": "above", "threshold": "1000", "severity": "high"},
+]
+BUDGETS = {f"IntegrationErrorBudget{window}": f"error_budget_{window}" for window in ("1h", "6h", "3d")}
+FAST, SLOWER, SLOWEST = BUDGETS.values()
+ALL = {ERRORS, LATENCY, BREAKER, LETTERS, LAG, CHECK, FAST, SLOWER, SLOWEST}
+
+
+def build_caller(slug, ticks, metrics=METRICS, condition="Everything"):
+    routes = [
+        {"condition": condition, "channel": "slack", "target": team, "alerts": keys} for team, keys in ticks.items()
+    ]
+    return build_subject(
+        slug,
+        contracts=[{"name": "api", "provider": "payments"}],
+        sla={"availability_percent": "99.9"},
+        monitoring={"metrics": metrics, "alert_routes": routes},
+    )
+
+
+def check_routing(folder, callers, **other_labels):
+    (folder / "alertmanager.yml").write_text("".join(render_alertmanager(callers)))
+    command = [find_program("amtool"), "config", "routes", "test", "--config.file=alertmanager.yml"]
+    for caller in callers:
+        [group] = yaml.safe_load("".join(render_prometheus_rules([caller])))["groups"]
+        rules = [rule for rule in group["rules"] if "metric" in rule["labels"]]
+        assert len(rules) >= len(ALL)
+        for rule in rules:
+            labels = rule["labels"] | {"alertname": rule["alert"], "environment": "production"} | other_labels
+            answer = subprocess.check_output([*command, *map("=".join, labels.items())], cwd=folder, text=True)
+            receivers = [name for name in answer.strip().split(",") if name != "unrouted"]
+            key = BUDGETS.get(rule["alert"], labels["metric"])
+            routes = caller.record.monitoring.alert_routes
+            assert sorted(receivers) == [f"slack: {route.target}" for route in routes if key in route.alerts], labels
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize("seed", range(4))
+def test_each_alert_arrives_once_where_it_is_ticked(tmp_path, seed):
+    draw = random.Random(seed)
+    own_names = ["declined", "error_budget"]
+    own_metrics = [{"name": name, "condition": "above", "threshold": "1"} for name in own_names]
+    keys = [*sorted(ALL), *own_names]
+    common = {team: draw.sample(keys, draw.randint(1, 9)) for team in "abcdefghijkl"}
+    callers = []
+    for slug in ("one", "two", "three"):
+        metrics = [
+            metric | {"severity": draw.choice(["critical", "high", "medium"])} for metric in METRICS + own_metrics
+        ]
+        ticks = {
+            team: draw.choice([usual, usual, draw.sample(keys, 5), ["no alerts"]]) for team, usual in common.items()
+        }
+        callers.append(build_caller(slug, ticks, metrics))
+    check_routing(tmp_path, callers)
+
+
+@pytest.mark.programs
+def test_callers_without_the_slower_budget_still_share_an_outage(tmp_path):
+    callers = [build_caller(slug, {"a": [ERRORS, FAST]}) for slug in ("one", "two")]
+    check_routing(tmp_path, callers)
+    check_routing(tmp_path, callers, alertname=TEST_ALERT)
+    assert [route["group_by"] for route in build_configuration(callers).routes] == [["environment"]]
+
+
+def test_listing_what_the_words_select_changes_no_route():
+    by_words, by_list = (build_configuration([build_caller("one", {"a": keys})]) for keys in ([], sorted(ALL)))
+    assert by_words == by_list
+
+
+def list_hints(record):
+    return [finding for finding in check(record) if finding.code == "alert-route-misleading"]
+
+
+@pytest.mark.parametrize(
+    ("condition", "meant"),
+    [
+        ("Error rate > 5%", {ERRORS}),
+        ("Error rate > 50%", {ERRORS}),
+        ("Provider is down", {BREAKER, ERRORS, CHECK}),
+        ("Provider not responding", {BREAKER, ERRORS, CHECK}),
+        ("Failed messages", {LETTERS}),
+        ("Everything except dead letters", ALL - {LETTERS}),
+        ("All but latency and lag", ALL - {LATENCY, LAG}),
+        ("Non-critical alerts", ALL - {BREAKER, FAST}),
+        ("High or above", ALL - {LATENCY, SLOWEST}),
+        ("Certificate expires in 14 days", set()),
+        ("High CPU", set()),
+        ("Health check failed", {CHECK}),
+        ("Error budget burns", {FAST, SLOWER, SLOWEST}),
+        ("DLQ depth > 100", {LETTERS}),
+        ("Lag below 1000", {LAG}),
+        ("Lag > 1000 seconds", {LAG}),
+        ("p99 > 2s", {LATENCY}),
+        ("Response time above 1 s", {LATENCY}),
+        ("Breaker open for 10 minutes", {BREAKER}),
+        ("Breaker open > 5 min", {BREAKER}),
+    ],
+)
+def test_misleading_words_get_a_repair(condition, meant):
+    record = build_caller("one", {"a": []}, condition=condition).record
+    [hint] = list_hints(record)
+    for pointer, plain in hint.repair.values:
+        record = documents.replace_value(record, pointer, plain)
+    plan = plan_alerts(record, "one")
+    assert {alert.key for alert in plan.alerts if plan.list_receivers(alert)} == meant
+    assert list_hints(record) == []
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "Circuit breaker open",
+        "DLQ depth > 0",
+        "Any alert of this integration",
+        "Critical alerts",
+        "Errors",
+        "High latency",
+        "p99 > 1 s",
+        "Lag > 1,000 or dead letters",
+    ],
+)
+def test_true_words_get_no_hint(condition):
+    assert list_hints(build_caller("one", {"a": []}, condition=condition).record) == []
