@@ -250,6 +250,10 @@ urlpatterns = [
     ),
     moved_path("integrations/<plain:slug>/design/answer/", "design", "design-answer"),
     protected_path("integrations/<plain:slug>/design/take/", form_views.build_command_view("take"), "design-take"),
+    protected_path("integrations/<plain:slug>/design/tick/", form_views.build_command_view("tick"), "design-tick"),
+    protected_path(
+        "integrations/<plain:slug>/design/metric/", form_views.build_command_view("metric"), "design-metric"
+    ),
     protected_path("integrations/<plain:slug>/design/undo/", form_views.build_command_view("undo"), "design-undo"),
     protected_path("integrations/<plain:slug>/design/redo/", form_views.build_command_view("redo"), "design-redo"),
     protected_path("integrations/<plain:slug>/design/history/", draft_history.show_history, "design-history"),

@@ -14,6 +14,7 @@ from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
 from registry.services.authoring import verdicts
+from registry.services.word_matching import load_word_matching
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),
@@ -70,16 +71,17 @@ def serialize_revision(slug: str, row: Revision) -> record_shapes.Revision:
 
 
 def serialize_difference(
-    old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
+    slug: str, old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
 ) -> record_shapes.Difference:
     before = old.record if old else None
     change_data = [
         record_shapes.FieldChange.from_attributes(change, breaking=verdict.get_for_change(change) == "breaking")
         for change in compare(before, after)
     ]
+    matching = load_word_matching(slug, before, after)
     consequences = [
         record_shapes.Consequence.from_attributes(consequence, sentence=str(consequence))
-        for consequence in assess(before, after, verdict.definition_effects)
+        for consequence in assess(before, after, verdict.definition_effects, matching=matching)
     ]
     return record_shapes.Difference.model_validate(
         {

@@ -310,7 +310,7 @@ class Diff(Endpoint):
         new = get_version(owner, params["to"] or owner.current.version)
         compares_base_urls = earlier_defaults.should_compare_base_urls(params["base_urls"])
         verdict = verdicts.judge(old, new, compares_base_urls=compares_base_urls)
-        return serialize_difference(old, new.record, new.number, verdict)
+        return serialize_difference(slug, old, new.record, new.number, verdict)
 
 
 class ReviewList(Endpoint):

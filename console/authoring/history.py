@@ -109,7 +109,7 @@ def _render_restore_page(
     draft = integration.current if integration.current_id != integration.in_force_id else None
     target = draft or integration.in_force
     assert target is not None
-    comparison = Comparison(target.record, version.record)
+    comparison = Comparison(target.record, version.record, slug=integration.slug)
     checked = RestoreForm.read(request)["section"] if request.method == "POST" else None
     context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "version": version,

@@ -28,10 +28,12 @@ class Section(NamedTuple):
 class Comparison:
     """A page that shows a `verdict` passes it. Otherwise the effects of changed schemas count as consequences."""
 
-    def __init__(self, before: DesignRecord | None, after: DesignRecord, *, verdict: Verdict | None = None) -> None:
+    def __init__(
+        self, before: DesignRecord | None, after: DesignRecord, *, slug: str = "", verdict: Verdict | None = None
+    ) -> None:
         self.changes = compare(before, after)
         self.verdict = verdict or apply_own_rules(judge_records(before, after, changes=self.changes))
-        self.view = DocumentView(after, before, self.verdict)
+        self.view = DocumentView(after, before, self.verdict, slug=slug)
         self._unlisted_effects = () if verdict else self.verdict.definition_effects
 
     @cached_property
@@ -57,7 +59,7 @@ class Comparison:
 
     @cached_property
     def _all_consequences(self) -> list[Consequence]:
-        return assess(self.view.before, self.view.record, self._unlisted_effects)
+        return assess(self.view.before, self.view.record, self._unlisted_effects, matching=self.view.word_matching)
 
     @property
     def consequences(self) -> BySubject:

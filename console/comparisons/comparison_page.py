@@ -22,7 +22,7 @@ def render_comparison(
     context: dict[str, Any],
 ) -> HttpResponse:
     """Show the changes between two records. `context` has their versions or releases as `old` and `new`."""
-    comparison = Comparison(before, after, verdict=context.get("verdict"))
+    comparison = Comparison(before, after, verdict=context.get("verdict"), slug=integration.slug)
     old, new = context["old"], context["new"]
     sides = {"environment": request.GET.get("environment"), "from": old and old.number, "to": new.number}
     comparison.view.own_url = f"{request.path}?{urlencode({name: side for name, side in sides.items() if side})}"

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 
 from console.changes.alignment import Budget
 from console.charts.call_durations import Picture
+from console.document import alert_coverage
 from console.document.block_form import BlockForm
 from console.document.blocks.listing import build_tree
 from console.document.compared_nodes import ComparedNode, has_changes, iter_changes
@@ -15,6 +16,7 @@ from console.document.nodes import Node
 from console.document.note_places import PlacedNotes, place_notes
 from console.document.offers import BlockOffer
 from console.document.pickers import Names
+from registry.design.alerts.routes import WordMatching
 from registry.design.compatibility import Effect
 from registry.design.diff import Consequence, Verdict, assess
 from registry.design.record import DesignRecord
@@ -23,6 +25,7 @@ from registry.design.record.findings import Finding
 from registry.design.writing.identities import Identities
 from registry.models import Environment
 from registry.models.contacts import Contact
+from registry.services.word_matching import load_word_matching
 from registry.telemetry.estimates import Estimate
 
 Remark = TypeVar("Remark")
@@ -52,9 +55,15 @@ class DocumentView:
     is_draft = False
 
     def __init__(
-        self, record: DesignRecord, before: DesignRecord | None = None, verdict: Verdict | None = None
+        self,
+        record: DesignRecord,
+        before: DesignRecord | None = None,
+        verdict: Verdict | None = None,
+        *,
+        slug: str = "",
     ) -> None:
         self.record = record
+        self.slug = slug
         self.before = before
         self.verdict = verdict
         self.stored_files = record.attachments
@@ -96,10 +105,22 @@ class DocumentView:
         return False
 
     @cached_property
+    def word_matching(self) -> WordMatching:
+        return load_word_matching(self.slug, self.record, self.before)
+
+    @cached_property
+    def alert_rows(self) -> list[alert_coverage.AlertRow]:
+        return alert_coverage.list_rows(self.record, self.word_matching)
+
+    @cached_property
+    def has_changed_alerts(self) -> bool:
+        return self.before is not None and alert_coverage.list_rows(self.before, self.word_matching) != self.alert_rows
+
+    @cached_property
     def consequences_by_block(self) -> dict[str, list[Consequence]]:
         """Each stands beside the change that is nearest to its cause."""
         groups = defaultdict(list)
-        for consequence in assess(self.before, self.record) if self.before else ():
+        for consequence in assess(self.before, self.record, matching=self.word_matching) if self.before else ():
             node = self.root.find_nearest(consequence.path)
             if not has_changes(node.find_block()):
                 outer = next(outer for outer in node.walk_up() if outer.change or outer.parent is None)
@@ -118,7 +139,10 @@ class DocumentView:
     @cached_property
     def addresses_with_remarks(self) -> set[str]:
         """The blocks that are drawn even if they are unchanged."""
-        return {*self.threads_by_block, *self.pending_by_block}
+        addresses = {*self.threads_by_block, *self.pending_by_block}
+        if self.has_changed_alerts:
+            addresses.add(alert_coverage.ROUTES)
+        return addresses
 
     @cached_property
     def has_fields(self) -> bool:

@@ -193,6 +193,8 @@ class Block:
     """Further buttons under *Add*."""
     question_template = ""
     """What its author is asked below its values."""
+    shows_alerts = False
+    """Whether the record's alerts stand below its values, each with its receivers."""
 
     def name_item(self, node: Node) -> str:
         return node.stored.item_key or f"No. {node.numbers[-1]}"

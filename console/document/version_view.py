@@ -48,7 +48,7 @@ class DiscussedView(DocumentView):
         before: DesignRecord | None = None,
         verdict: Verdict | None = None,
     ) -> None:
-        super().__init__(version.record, before, verdict)
+        super().__init__(version.record, before, verdict, slug=integration.slug)
         self.request = request
         self.user = get_user(request)
         self.integration = integration

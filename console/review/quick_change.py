@@ -160,7 +160,7 @@ def _render_page(
         **form.build_context(list_problems(refusal) if refusal else [], ("change_note",)),
         "picture": form.draw(record, "With the change"),
         "scopes": _describe_scopes(form),
-        "comparison": Comparison(current.record, record),
+        "comparison": Comparison(current.record, record, slug=integration.slug),
         "repeated_writes": repeated_writes.list_new_sentences(current.record, record),
         "first_retries": repeated_writes.list_first_retries(current.record, record),
         "first_timeouts": repeated_writes.list_first_timeouts(current.record, record),

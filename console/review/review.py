@@ -44,6 +44,7 @@ from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
 from registry.services.traffic import load_kept_traffic, load_traffic
+from registry.services.word_matching import load_word_matching
 from registry.support.errors import DomainError, Invalid
 
 
@@ -204,7 +205,8 @@ def _render_review_page(
         **document_context,
     }
     if selected_round.is_open and base:
-        context["own_consequences"] = assess(base.record, record)
+        matching = load_word_matching(integration.slug, base.record, record)
+        context["own_consequences"] = assess(base.record, record, matching=matching)
         context["kept_values"] = list_kept_values(base.record, record)
     traffic = load_traffic(integration, record) if selected_round.is_open else load_kept_traffic(selected_round)
     if selected_round.is_open or traffic.parts:

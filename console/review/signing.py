@@ -204,7 +204,7 @@ def _render_page(
     still_missing = review.required_signature_count - len(valid) - len(offer.parts)
     base = review.revision.based_on
     verdict = judge_review(review)
-    comparison = Comparison(base.record if base else None, review.record, verdict=verdict)
+    comparison = Comparison(base.record if base else None, review.record, verdict=verdict, slug=integration.slug)
     sections = dict.fromkeys(name for part in offer.parts for name in review.get_hashes_to_sign(part.role))
     forecast = forecast_approval(integration, review.record)
     changed = {change.section for change in comparison.changes}
@@ -249,7 +249,7 @@ def _render_not_signed(
         "own": own_sign_off,
         "refused": error,
         "seen": before,
-        "comparison": Comparison(before.record, record) if before else None,
+        "comparison": Comparison(before.record, record, slug=integration.slug) if before else None,
         "ended": not review.is_open,
     }
     return render(request, "console/review/sign_stale.html", context, status=status)

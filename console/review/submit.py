@@ -43,6 +43,7 @@ from registry.services.live.forecasts import forecast_approval
 from registry.services.review import reviews, submitting
 from registry.services.signers import list_signers
 from registry.services.traffic import load_traffic
+from registry.services.word_matching import load_word_matching
 from registry.support.errors import DomainError, Invalid, Stale
 
 
@@ -207,7 +208,8 @@ def _render_submit_page(
     }
     if base:
         context["listed_changes"] = list_changes(DocumentView(draft.record, base.record))
-        context["own_consequences"] = assess(base.record, draft.record)
+        matching = load_word_matching(integration.slug, base.record, draft.record)
+        context["own_consequences"] = assess(base.record, draft.record, matching=matching)
         context["kept_values"] = list_kept_values(base.record, draft.record)
     traffic = load_traffic(integration, draft.record)
     context["call_effects"] = real_calls.list_effects(traffic, base.record if base else None, draft.record)

@@ -6,7 +6,7 @@ from django import template
 from django.utils.html import escape
 from django.utils.safestring import SafeString
 
-from console.document import note_places, safety, wording
+from console.document import alert_coverage, note_places, safety, wording
 from console.document.blocks.listing import build_tree
 from console.document.comparing.change_list import name_place
 from console.document.document_view import DocumentView
@@ -18,6 +18,7 @@ from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
 from registry.design.record.contracts import HTTP, BaseUrl, Contract
 from registry.design.record.events import Event
+from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.writing.new_items import METHODS_WITH_BODY
 from registry.formats.exporters.event_examples import format_example
 from registry.models import Revision
@@ -34,6 +35,7 @@ register.filter("explained_block", note_places.find_explained_block)
 register.filter("shared_headers", operation_headers.describe_shared)
 register.filter("own_headers", operation_headers.describe_own)
 register.filter("shows_policy", contents.shows_policy)
+register.simple_tag(list_further_metrics)
 register.simple_tag(contents.list_interfaces)
 register.simple_tag(field_descriptions.render_descriptions, name="field_descriptions")
 register.simple_tag(tables.draw_row_buttons, name="row_buttons")
@@ -128,6 +130,11 @@ def list_repeated_writes(view: DocumentView) -> list[tuple[Node, str]]:
     sentences = repeated_writes.list_new_sentences(view.before, view.record)
     contracts = [contract for contract in view.root["contracts"] if contract.change != "removed"]
     return [(contract, sentences[contract.stored.name]) for contract in contracts if contract.stored.name in sentences]
+
+
+@register.simple_tag
+def list_route_choices(view: DocumentView) -> list[alert_coverage.RouteChoice]:
+    return alert_coverage.list_choices(view.root.descend(alert_coverage.ROUTES), view.word_matching)
 
 
 @register.filter(name="body")

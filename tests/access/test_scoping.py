@@ -156,7 +156,20 @@ def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreig
     client, url = sign_in(erik), "/integrations/payroll/design/"
     for action in ("open", "comment", "names", "history"):
         assert client.get(f"{url}{action}/", headers=SCRIPT).status_code == 404
-    for action in ("save", "add", "keep", "insert", "repair", "take", "undo", "redo", "edits", "restore"):
+    for action in (
+        "save",
+        "add",
+        "keep",
+        "insert",
+        "repair",
+        "take",
+        "tick",
+        "metric",
+        "undo",
+        "redo",
+        "edits",
+        "restore",
+    ):
         assert client.post(f"{url}{action}/", headers=SCRIPT).status_code == 404
 
 

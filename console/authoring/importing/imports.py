@@ -328,7 +328,9 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     pending |= {f"parties{format_key_step(slug)}.team" for slug in new_teams if preview.answers.teams.get(slug)}
     findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
-    comparison = Comparison(preview.before, preview.record, verdict=verdict)
+    comparison = Comparison(
+        preview.before, preview.record, verdict=verdict, slug=draft.integration.slug if draft else ""
+    )
     comparison.view.stored_files = preview.before.attachments if preview.before else ()
     context: dict[str, Any] = {
         "preview": preview,

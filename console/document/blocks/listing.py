@@ -1,5 +1,6 @@
 """Every block, by the pattern of its place."""
 
+from console.document.blocks.alert_routes import AlertRoutesBlock
 from console.document.blocks.contracts import ContractBlock, ContractList, ErrorsBlock
 from console.document.blocks.events import EventBlock, EventList
 from console.document.blocks.lists import ListBlock
@@ -69,7 +70,7 @@ BLOCKS = {
     "monitoring.tracing": Block(
         "Distributed tracing", "tracing", asked_for="messages", is_row=True, web_link="dashboard_url"
     ),
-    "monitoring.alert_routes": Block("Alert routing", "table"),
+    "monitoring.alert_routes": AlertRoutesBlock("Alert routing", "table"),
     "notes": NoteList("Notes", "", prompt="Add a note"),
     "notes.*": NoteBlock("Note", "note", 0, takes_paragraph=False),
     "attachments": Block("Attachments", "table", asked_for="never", takes_files=True),

@@ -17,6 +17,8 @@ _NUMBER_WITH_UNIT = re.compile(r"(?P<number>[\d.,' ]{0,40}\d)\s*(?P<unit>%|[^\W\
 
 
 class MetricsBlock(Block):
+    question_template = "console/document/blocks/further_metrics.html"
+
     def guess_header(self, rows: Sequence[Sequence[str]]) -> tuple[str, ...]:
         """The template has `> 5% for 5m` in one cell, for which the document has four."""
         if any(re.search(r"\d", "".join(cells[2:3])) for cells in rows):

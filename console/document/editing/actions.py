@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from console.document import table_layouts
+from console.document import alert_coverage, table_layouts
 from console.document.block_form import insert_row
 from console.document.blocks.listing import build_tree
 from console.document.editing import adding, block_actions, history_actions, pasting, texts
@@ -10,12 +10,15 @@ from console.document.editing.workspace import Workspace
 from console.document.inputs import typed_values
 from console.document.inputs.edits import TypedText
 from console.document.nodes import Node
+from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
 from registry.design.record.answers import WORDS
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
+from registry.design.record.monitoring import NO_ALERTS, AlertRoute
+from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.writing.new_items import choose_free_name
 from registry.formats.pasted import UnreadableText, json_bodies
 from registry.models import Team
@@ -193,6 +196,35 @@ def _require_no_lost_calls(work: Workspace, node: Node) -> None:
         raise Conflict("A slower call has succeeded since this value was proposed.", "Look at the calls again.")
 
 
+def tick_alerts(work: Workspace) -> None:
+    """The first line is the checksum of the list that the form showed. Each further line is a ticked alert."""
+    row = work.require_node(work.edit.place)
+    if not isinstance(row.stored, AlertRoute):
+        raise Conflict("This is no alert route.", "")
+    checksum, *keys = work.edit.text.split("\n")
+    known_keys = {alert.key for alert in plan_alerts(work.draft.record, "").alerts}.union(row.stored.alerts)
+    if checksum != alert_coverage.compute_checksum(row.stored) or not known_keys.issuperset(keys):
+        raise Conflict("The alerts have changed meanwhile.", "Tick them again.")
+    if not keys:
+        work.outcome.remarks.append("This route gets no alerts now.")
+    elif set(keys) == set(row.stored.alerts):
+        return
+    typed_values.fill(row["alerts"], list(dict.fromkeys(keys)) or [NO_ALERTS])
+    row["alerts"].set_answer(None)
+
+
+def add_metric(work: Workspace) -> None:
+    items = work.root["monitoring"]["metrics"]
+    for further in list_further_metrics(work.draft.record, work.revision.integration.slug):
+        if further.metric.name == work.edit.text:
+            row = items.build_row(further.metric)
+            _insert(items, len(items.children), row)
+            work.outcome.focus = row["lasting"].id
+            work.outcome.remarks.append("Added. Check its values, and tick its alert under Alert routing.")
+            return
+    raise Conflict("The record has this metric already, or has no calls.", "")
+
+
 BEFORE_TEXTS: dict[str, Callable[[Workspace], None]] = {
     "catalog": add_to_catalog,
     "external": add_to_catalog,
@@ -212,6 +244,8 @@ AFTER_TEXTS: dict[str, Callable[[Workspace], None]] = {
     "insert": block_actions.insert_usual,
     "repair": repair,
     "take": take_proposal,
+    "tick": tick_alerts,
+    "metric": add_metric,
     "undo": history_actions.undo,
     "redo": history_actions.redo,
 }

@@ -107,7 +107,7 @@ def _compare(revision: Revision, first: int, last: int) -> dict[str, object]:
     before, after = flat_before.to_draft(), flat_after.to_draft()
     nodes = list_changed_nodes(flat_after.list_changes_since(flat_before), _build_root(after), _build_root(before))
     blocks = {node.find_block().id: node.block_path for node in nodes}
-    return draw_document(DocumentView(after.record, before.record)) | {"blocks": blocks}
+    return draw_document(DocumentView(after.record, before.record, slug=revision.integration.slug)) | {"blocks": blocks}
 
 
 @require_POST

@@ -7,7 +7,7 @@ from django.template.loader import render_to_string
 from pydantic import BaseModel, Field
 
 from console.authoring import presence
-from console.document import page
+from console.document import alert_coverage, page
 from console.document.block_form import BlockForm
 from console.document.blocks.listing import BLOCKS
 from console.document.inputs.edits import PlaceId
@@ -24,6 +24,9 @@ _SHOWN_ELSEWHERE = re.compile(
     r"|contracts\.\*\.(name|protocol|consumer|provider|operations\.\*\.(name|method|path)|definition\.frames\.\*\.name)"
 )
 """What the header, the contents or other chapters show too."""
+_CHANGES_ALERTS = re.compile(
+    r"monitoring\.metrics\..*|sla\.(availability|error_rate)_percent|.*\.policy\..*\.(alert_after_seconds|environment)"
+)
 
 
 class PageState(BaseModel):
@@ -47,6 +50,8 @@ def redraw(view: VersionView, state: PageState) -> dict[str, Any]:
     places = _list_changed_places(view, state.version)
     if places is None or any(_reaches_far(place) for place in places):
         return {"page": page.render_content(view)}
+    if any(_CHANGES_ALERTS.fullmatch(place) for place in places):
+        places.add(alert_coverage.ROUTES)
     for place in state.remarks.keys() | view.remark_checksums.keys():
         if state.remarks.get(place) != view.remark_checksums.get(place):
             places.add(place)

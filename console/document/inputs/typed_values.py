@@ -12,6 +12,7 @@ from registry.design import secret_text
 from registry.design.record import addresses, labels
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.record.monitoring import NO_ALERTS
 from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.note_tables import convert_cells
 from registry.services import catalog_names
@@ -26,6 +27,9 @@ def read_text(node: Node, text: str, names: pickers.Names) -> None:
     # Untouched text is not read again, because another spelling would change the record's hash.
     if text == names.write(node):
         return
+    if node.pattern == "monitoring.alert_routes.*.alerts" and text.strip().lower() in ("", "none"):
+        # Without a list, the route's words would select alerts again.
+        text = NO_ALERTS if text.strip() or node.stored else ""
     plain = None
     try:
         answer = None if _means_zero(node, text) else answers.parse_answer(node, text)

@@ -41,9 +41,9 @@ LINE_HEIGHT_MM = 5
 
 
 def write_chapters(
-    record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str]
+    record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str], slug: str
 ) -> Iterator[Block]:
-    view = DocumentView(record)
+    view = DocumentView(record, slug=slug)
     view.is_on_paper = True
     page = BeautifulSoup(render_to_string("console/document/chapters.html", draw_document(view)), "html.parser")
     bodies = BodyWriter(record, type_names)

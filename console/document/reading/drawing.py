@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
+from console.document.alert_coverage import AlertRow
 from console.document.block_form import BlockForm
 from console.document.compared_nodes import has_changes
 from console.document.document_view import DocumentView
@@ -42,9 +43,13 @@ class Drawing:
     def is_unused(self) -> bool:
         if self.form or self.node.index is not None or self.node.is_stated:
             return False
-        if self.node.answer or self.live_values or self.fallbacks:
+        if self.node.answer or self.live_values or self.fallbacks or self.alert_rows:
             return False
         return not (self.view.is_draft and self.is_asked_for)
+
+    @property
+    def alert_rows(self) -> list[AlertRow]:
+        return self.view.alert_rows if self.node.block.shows_alerts else []
 
     @property
     def is_asked_for(self) -> bool:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from ..alerts.routes import WordMatching
 from ..diff import Change, Verdict, assess, compare
 from ..fields.specs import Spec, get_specs
 from ..record import DesignRecord, pointers
@@ -68,11 +69,13 @@ def find_largest_group(summaries: Mapping[int, Summary]) -> set[int]:
     return largest if len(largest) > len(second) else set()
 
 
-def summarize(before: DesignRecord | None, after: DesignRecord, verdict: Verdict) -> Summary:
+def summarize(
+    before: DesignRecord | None, after: DesignRecord, verdict: Verdict, matching: WordMatching | None = None
+) -> Summary:
     old = before or DesignRecord()
     risks = [*verdict.breaking, *verdict.not_compared, *_iter_unmoved_urls(old, after)]
     if before:
-        risks += [str(effect) for effect in assess(before, after, ()) if effect.verdict == "worse"]
+        risks += [str(effect) for effect in assess(before, after, matching=matching) if effect.verdict == "worse"]
     if len(old.contracts) <= 1 and len(after.contracts) == 1:
         name = after.contracts[0].name
         risks = [risk.removeprefix(f"{name}: ").removeprefix(f"{name}{SEPARATOR}") for risk in risks]

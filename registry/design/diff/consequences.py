@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
+from ..alerts.routes import WordMatching
 from ..compatibility import Effect
 from ..record import DesignRecord, pointers
 from .calls import Side, assess_new_contract, assess_policy
@@ -12,7 +13,9 @@ from .messages import assess_messages
 from .terms import assess_terms
 
 
-def assess(old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect] = ()) -> list[Consequence]:
+def assess(
+    old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect] = (), *, matching: WordMatching | None = None
+) -> list[Consequence]:
     """Return the effects as numbers with a rating, contracts first. `effects` are listed among them."""
     if old is None:
         return list(_assess_contracts(DesignRecord(), new))
@@ -21,7 +24,7 @@ def assess(old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect
         *map(_to_consequence, effects),
         *assess_messages(old, new),
         *assess_levels(old, new),
-        *assess_alerts(old, new),
+        *assess_alerts(old, new, matching or WordMatching()),
     ]
 
 

@@ -1,10 +1,12 @@
 """Computes the effects of changed agreements: service levels, alerts, and who has to sign."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 
+from ..alerts.routes import WordMatching, format_receivers
 from ..record import DesignRecord, base
 from ..record.durations import format_ms
-from ..record.monitoring import AlertRoute, Metric
+from ..record.monitoring import Metric
 from ..record.parties import Party
 from .consequence import (
     Consequence,
@@ -12,7 +14,6 @@ from .consequence import (
     compare_duration,
     compare_quantity,
     compare_text,
-    format_choice,
     format_names,
 )
 from .matching import partition
@@ -73,7 +74,7 @@ def _assess_signers(side: str, old: tuple[Party, ...], new: tuple[Party, ...]) -
             )
 
 
-def assess_alerts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
+def assess_alerts(old: DesignRecord, new: DesignRecord, matching: WordMatching) -> Iterator[Consequence]:
     """Yield the alerts that are raised earlier or later, and changes of their recipients."""
     matched, added, removed = partition(old.monitoring.metrics, new.monitoring.metrics)
     if added := [metric for metric in added if metric.threshold is not None]:
@@ -85,7 +86,7 @@ def assess_alerts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
     for before, after, step in matched:
         if before != after:
             yield from _assess_metric(before, after, f"monitoring.metrics{step}")
-    yield from _assess_routes(old, new)
+    yield from _assess_routes(old, new, matching)
     yield from _assess_sampling(old, new)
 
 
@@ -133,27 +134,29 @@ def _format_condition(metric: Metric) -> str:
     return f"{metric.condition} {metric.threshold} {metric.unit or ''}".strip() if is_complete else "never"
 
 
-def _assess_routes(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
-    before, after = ({_describe_route(route) for route in side.monitoring.alert_routes} for side in (old, new))
-    for condition in sorted({route[0] for route in before ^ after}):
-        old_targets, new_targets = (
-            format_names(sorted(target for trigger, target in side if trigger == condition)) for side in (before, after)
-        )
-        path = "monitoring.alert_routes"
+def _assess_routes(old: DesignRecord, new: DesignRecord, matching: WordMatching) -> Iterator[Consequence]:
+    """Compare who gets each alert. Alerts with the same change share a sentence."""
+    old_plan, new_plan = matching.plan(old), matching.plan(new)
+    old_receivers = {alert.key: old_plan.list_receivers(alert) for alert in old_plan.alerts}
+    for old_metric, new_metric, _ in partition(old.monitoring.metrics, new.monitoring.metrics)[0]:
+        if new_metric.name and old_metric.name in old_receivers:
+            old_receivers.setdefault(new_metric.name, old_receivers[old_metric.name])
+    labels_by_change = defaultdict(list)
+    for alert in new_plan.alerts:
+        before, after = old_receivers.get(alert.key), new_plan.list_receivers(alert)
+        if before != after:
+            old_names = "" if before is None else format_receivers(before)
+            is_lost = set(after) < set(before or ())
+            labels_by_change[old_names, format_receivers(after), is_lost].append(f"“{alert.label}”")
+    for (old_names, new_names, is_lost), labels in labels_by_change.items():
         yield Consequence(
             ALERTS,
-            f"“{condition}” tells",
-            old_targets or "no one",
-            new_targets or "no one",
-            verdict="neutral" if new_targets else "worse",
-            path=path,
+            f"{format_names(labels)} {'is' if len(labels) == 1 else 'are'} meant for",
+            old_names,
+            new_names,
+            verdict="worse" if is_lost else "neutral",
+            path="monitoring.alert_routes",
         )
-
-
-def _describe_route(route: AlertRoute) -> tuple[str, str]:
-    return route.condition or "An unnamed alert", " ".join(
-        filter(None, (route.target, route.channel and f"by {format_choice(route.channel)}"))
-    )
 
 
 def _assess_sampling(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:

@@ -85,7 +85,7 @@ def _select_entries(block: RecordNode, slug: str) -> Offer:
         gaps = [needs - features for features in feature_sets if not unless & features]
         if set() in gaps:
             if "name" in row:
-                row["name"] = row["name"].format(name=slug[:80].replace("-", "_").replace(".", "_"))
+                row["name"] = row["name"].format(name=to_metric_part(slug))
             rows.append(row)
             continue
         for gap in gaps:
@@ -207,3 +207,7 @@ _BUILDERS: dict[str, Callable[[RecordNode, str], Offer]] = {
     "ordering": _offer_ordering,
 }
 """By pattern. Other blocks get their entries while they are empty."""
+
+
+def to_metric_part(slug: str) -> str:
+    return slug[:80].replace("-", "_").replace(".", "_")

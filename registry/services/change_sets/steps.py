@@ -18,6 +18,7 @@ from registry.services.change_sets.effects import describe_forecast
 from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import grouping, reviews, submitting
+from registry.services.word_matching import load_word_matching
 from registry.support.errors import Conflict
 
 
@@ -116,7 +117,8 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
     if record == base.record:
         entry.preview["is_done"] = True
         raise Misfit("It has these values already.")
-    summary = summarize(base.record, record, verdicts.judge_draft(base, revision, record))
+    matching = load_word_matching(integration.slug, base.record, record)
+    summary = summarize(base.record, record, verdicts.judge_draft(base, revision, record), matching)
     if summary.has_files:
         raise Misfit("Its attachments or API descriptions change. Submit it on its own.")
     entry.summary = asdict(summary)
@@ -147,7 +149,7 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
         "gaps": [role.gap for role in signers.list_signers(review, review.minimums) if role.gap],
         "forecast": forecast.digest,
         "effects": describe_forecast(forecast),
-        **grouping.describe_consequences(base, record),
+        **grouping.describe_consequences(base, record, integration.slug),
     }
 
 

@@ -20,6 +20,7 @@ from registry.services.authoring import descriptions, verdicts
 from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.traffic import Traffic, load_traffic
 from registry.services.validation import clean_line, mask_and_advise
+from registry.services.word_matching import load_word_matching
 
 
 @transaction.atomic
@@ -47,15 +48,16 @@ def attach(entry: ChangeSetEntry, review: Review) -> None:
     if base is None and descriptions.load_hashes(review.revision):
         entry.summary["has_files"] = True
     if base:
-        entry.preview |= describe_consequences(base, review.record)
+        entry.preview |= describe_consequences(base, review.record, review.integration.slug)
         entry.preview["short_lines"] = list_short_lines(base.record, review.record)
     entry.review = review
     entry.save()
 
 
-def describe_consequences(base: Revision, record: DesignRecord) -> Preview:
+def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Preview:
     """Return what a single review says beside its warnings."""
-    others = [str(consequence) for consequence in assess(base.record, record) if consequence.verdict != "worse"]
+    consequences = assess(base.record, record, matching=load_word_matching(slug, base.record, record))
+    others = [str(consequence) for consequence in consequences if consequence.verdict != "worse"]
     for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
         others.append(f"{name}: Is a write safe to repeat? {sentences}")
     if len(record.contracts) == 1:

@@ -4,10 +4,11 @@
 
 function getKey(node) {
   if (!(node instanceof Element)) return node.nodeName;
-  const { place, row, block, list, chapter } = node.dataset;
+  const { place, row, block, list, chapter, identity } = node.dataset;
   // Inside a block, most IDs count positions.
   const id = node.matches(".block-body *") ? "" : node.getAttribute("id");
-  return `${node.nodeName} ${place ?? row ?? block ?? list ?? chapter ?? id ?? ""} ${"stays" in node.dataset}`;
+  const name = place ?? row ?? block ?? list ?? chapter ?? identity ?? id ?? "";
+  return `${node.nodeName} ${name} ${"stays" in node.dataset}`;
 }
 
 // Pairs the elements around the focused value with those around its fresh drawing, if they are nested alike.

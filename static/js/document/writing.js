@@ -23,6 +23,8 @@ export const writing = {
     add: "Add to",
     explain: "A paragraph on",
     insert: "Insert into",
+    tick: "Tick the alerts of",
+    metric: "Add to",
     copy: "Duplicate",
     up: "Move",
     down: "Move",

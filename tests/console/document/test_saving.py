@@ -166,7 +166,9 @@ def test_a_form_that_is_incomplete_or_of_another_record_changes_nothing(draft, a
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("action", ["save", "add", "insert", "repair", "take", "undo", "redo", "edits", "restore"])
+@pytest.mark.parametrize(
+    "action", ["save", "add", "insert", "repair", "take", "tick", "metric", "undo", "redo", "edits", "restore"]
+)
 def test_only_an_architect_writes(draft, ann, cora, action):
     fields = PlainForm(ann, "sla").fields | {"sla.rto": "1h", "at": "events", "text": "a.B"}
     assert sign_in(cora).post(f"{DESIGN}{action}/", fields).status_code == 403

@@ -18,7 +18,7 @@ from .sections import write_consistency, write_events, write_monitoring, write_o
 
 EXPORT_MARK = "<!-- Exported by Integration Registry -->"
 """Tells an import that the cover, history, approvals and diagrams were generated, and need no note."""
-ChapterWriter = Callable[[DesignRecord, Mapping[str, bytes], Mapping[frozenset[str], str]], Iterable[Block]]
+ChapterWriter = Callable[[DesignRecord, Mapping[str, bytes], Mapping[frozenset[str], str], str], Iterable[Block]]
 """Takes a record, its attached files and the names of its types."""
 
 

@@ -33,7 +33,10 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
     """Raises CannotExport if the document is too long."""
     assert cover.write_chapters is not None
     material = cover.load_material(record)
-    blocks = [*cover.write_chapters(record, material.files, cover.load_type_names()), *_write_approval(cover)]
+    blocks = [
+        *cover.write_chapters(record, material.files, cover.load_type_names(), cover.slug),
+        *_write_approval(cover),
+    ]
     if sum(len(block.rows) + block.text.count("\n") for block in blocks) > MAX_LINES:
         raise CannotExport(f"The document has more than {MAX_LINES:,} lines.", "Export it as a web page.")
     [facts] = build_pairs(

@@ -61,6 +61,7 @@ CATALOG_COLUMNS = {
     ("environments", "Environment"): "environments",
 }
 """The page shows their names, and the record has their slugs."""
+ALERT_COLUMNS = ("Alert", "Severity", "Meant for")
 _FOOTER = re.compile(r"Content hash [0-9a-f]{64} · Page\b")
 _CHAPTER = re.compile(rf"## \d (?:{'|'.join(PLACES)})")
 _ITALIC = re.compile(r"\*[^*].*\*")
@@ -85,6 +86,9 @@ class PrintedReader(MarkdownReader):
         return False
 
     def read_block(self, block: Block) -> None:
+        if isinstance(block, Table) and self.place == "routes" and tuple(block.head) == ALERT_COLUMNS:
+            self.note_taken(block.line, "", "Alerts, which follow from the metrics and routes")
+            return
         if isinstance(block, Heading) or self.place == "cover" or self._has_values(block):
             super().read_block(block)
             return

@@ -170,11 +170,14 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"monitoring.alert_routes.0.target": "payments-on-call"},
-        ["neutral: Alerts: “Circuit breaker open” tells checkout-on-call by PagerDuty → payments-on-call by PagerDuty"],
+        [
+            "neutral: Alerts: “Open circuit breaker for 20 seconds” is meant for "
+            "PagerDuty checkout-on-call → PagerDuty payments-on-call"
+        ],
     ),
     (
         {"monitoring.alert_routes": []},
-        ["worse: Alerts: “Circuit breaker open” tells checkout-on-call by PagerDuty → no one"],
+        ["worse: Alerts: “Open circuit breaker for 20 seconds” is meant for PagerDuty checkout-on-call → nobody"],
     ),
     ({"overview.purpose": "Other words.", "testing": {}}, []),
 ]

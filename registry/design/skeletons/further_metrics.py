@@ -1,0 +1,36 @@
+"""Metrics that the template doesn't have. No new record has them, and authors add each with a click."""
+
+from dataclasses import dataclass
+
+from ..alerts.signals import SIGNALS, find_signal
+from ..record import DesignRecord
+from ..record.contracts import CALL_PROTOCOLS
+from ..record.monitoring import Metric
+from .usual import to_metric_part
+
+_ALERTS = {
+    "calls_refused_percent": (
+        "Alert on refused calls (401, 403, 429)",
+        {"condition": "above", "threshold": "50", "unit": "%", "lasting": "PT5M"},
+    ),
+    "call_data_missing": ("Alert on missing data", {"condition": "equals", "threshold": "1", "lasting": "PT15M"}),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class FurtherMetric:
+    title: str
+    metric: Metric
+
+
+def list_further_metrics(record: DesignRecord, slug: str) -> list[FurtherMetric]:
+    """Return those that a record with calls doesn't have yet."""
+    if not any(contract.protocol in CALL_PROTOCOLS for contract in record.contracts):
+        return []
+    signals = {find_signal(metric.name or "") for metric in record.monitoring.metrics}
+    offers = []
+    for ending, (title, condition) in _ALERTS.items():
+        if SIGNALS[ending] not in signals:
+            fields = {"name": f"integration_{to_metric_part(slug)}_{ending}", "type": "gauge", "severity": "high"}
+            offers.append(FurtherMetric(title, Metric.model_validate(fields | condition)))
+    return offers

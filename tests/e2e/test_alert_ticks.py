@@ -1,0 +1,30 @@
+"""An author adds an alert and ticks it for a route, in a real browser."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.e2e.writing import Author
+
+pytestmark = pytest.mark.browser
+
+
+def test_a_new_alert_is_for_nobody_until_it_is_ticked(visit, violations):
+    page = visit("ann")
+    author = Author(page)
+    page.goto("/integrations/orders-to-payments/design/")
+    author.wait()
+    page.get_by_role("button", name="Alert on missing data").click()
+    row = page.locator(".alert-coverage tr", has_text="No data from any caller")
+    expect(row).to_contain_text("nobody")
+    author.write("monitoring.metrics.4.lasting", "20 min")
+    form = page.locator(".alert-ticks").first
+    form.locator("summary").click()
+    checkbox = form.get_by_label("No data from any caller for 20 minutes")
+    checkbox.check()
+    # The top bar would cover a part of the table.
+    page.evaluate("scrollTo(0, 0)")
+    assert violations(page) == []
+    form.get_by_role("button", name="Confirm").click()
+    expect(row).to_contain_text("PagerDuty checkout-on-call")
+    form.locator("summary").click()
+    expect(checkbox).to_be_checked()
