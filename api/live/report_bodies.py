@@ -4,7 +4,7 @@ from dataclasses import asdict
 from typing import Any
 
 from api.live import report_shapes
-from registry.delivery.features import WHOLE_CALLS
+from registry.delivery.features import REFUSED_CALLS, WHOLE_CALLS
 from registry.delivery.report_store import Allotments
 from registry.delivery.reports import (
     LATENCY_BUCKETS_MS,
@@ -71,6 +71,8 @@ def build_answer(allotments: Allotments, interval_s: int, features: frozenset[st
     }
     if WHOLE_CALLS in features:
         answer["accepts_whole_calls"] = True
+    if REFUSED_CALLS in features:
+        answer["accepts_refused"] = True
     shares: dict[str, dict[str, Any]] = {}
     for slug, by_contract in allotments.items():
         for contract, allotment in by_contract.items():

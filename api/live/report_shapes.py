@@ -83,6 +83,8 @@ class CounterReport(Shape):
     """Calls stopped by a circuit breaker or a limit."""
     timeouts: Total = 0
     """Attempts that timed out."""
+    refused: Total | None = None
+    """Calls whose last answer was 401, 403 or 429. Only for registries that return `accepts_refused`."""
     latency: LatencyReport | None = None
     """The duration of calls, without rejected ones. Registries that don't return `latency_buckets_ms` refuse it."""
     whole_calls: WholeCallsReport | None = None
@@ -155,6 +157,8 @@ class ReportTaken(Shape):
     """Whether reports may contain `attempts` and `failed_attempts`."""
     accepts_caller_timeouts: bool
     """Whether reports may contain `caller_timeout_ms`."""
+    accepts_refused: bool | None = None
+    """Whether counters may contain `refused`. Only for a client with the feature `refused-calls`."""
     accepts_whole_calls: bool | None = None
     """Whether reports may contain `whole_calls` and `unserved`. Only for a client with the feature `whole-calls`."""
     warnings: list[str] | None = None

@@ -33,7 +33,8 @@ _TEST_COLUMNS = ", ".join(f"coalesce(labels ->> '{label}', '')" for label in TES
 _RECENT_REPORTS = f"""registry_instancereport report
     JOIN registry_integration integration ON integration.id = report.integration_id
     JOIN registry_environment environment ON environment.id = report.environment_id
-    WHERE report.reported_at >= now() - interval '{SILENT_AFTER.total_seconds()} seconds'"""
+    WHERE integration.state <> 'retired'
+        AND report.reported_at >= now() - interval '{SILENT_AFTER.total_seconds()} seconds'"""
 
 
 def _build_sources_sql(amount: str, where: str) -> str:

@@ -16,7 +16,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
 from registry.formats import monitoring
 from registry.models import Environment
-from registry.services.accounts import alerting_tokens
+from registry.services import alerting_tokens
 from registry.services.monitoring import designs
 from registry.support.errors import Invalid
 

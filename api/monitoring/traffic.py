@@ -19,6 +19,7 @@ COUNTERS = {
     "failed_attempts": ("failed_attempts", "Attempts that failed, even if a retry succeeded."),
     "retries": ("retries", "Retries."),
     "rejected": ("rejected", "Calls stopped by a circuit breaker or a limit."),
+    "refused": ("refused", "Calls answered with 401, 403 or 429, from the SDKs that count them."),
     "timeouts": ("timeouts", "Attempts that timed out."),
 }
 _IS_IN_DESIGN = """EXISTS (
@@ -47,7 +48,8 @@ class TrafficCollector(Collector):
         for column, (name, text) in enumerate(COUNTERS.values(), start=len(LABELS)):
             counter = CounterMetricFamily(f"registry_integration_{name}", text, labels=LABELS)
             for row in totals:
-                counter.add_metric(row[: len(LABELS)], row[column])
+                if row[column] is not None:
+                    counter.add_metric(row[: len(LABELS)], row[column])
             yield counter
         text = "Duration of calls in milliseconds, from the SDKs that report it."
         histogram = HistogramMetricFamily("registry_integration_latency_ms", text, labels=LABELS)

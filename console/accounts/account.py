@@ -20,7 +20,7 @@ from console.forms.action_forms import ActionForm, TextField
 from console.forms.common import get_form_status
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
-from registry.access import permissions
+from registry.access import permissions, token_pauses
 from registry.models import Delegation, Person, Token
 from registry.services.accounts import delegations, tokens
 from registry.support import released_api
@@ -134,7 +134,7 @@ def _build_context(by: Person) -> dict[str, object]:
         "tokens": shorten(_select_tokens(by), MAX_TOKENS, "tokens"),
         "personal_form": PersonalTokenForm(),
         "service_form": ServiceTokenForm() if may_issue else None,
-        "tokens_pause_at": tokens.compute_pause_time(by),
+        "tokens_pause_at": token_pauses.compute_pause_time(by),
         "overlaps": OVERLAPS,
         "releases": released_api.list_releases(),
         "now": timezone.now(),

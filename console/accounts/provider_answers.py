@@ -13,7 +13,7 @@ from console.current_user import get_user
 from console.forms import form_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
-from registry.access import permissions
+from registry.access import permissions, token_pauses
 from registry.models import ProviderAnswer
 from registry.services.accounts import access, provider_answers
 
@@ -50,5 +50,5 @@ def overview(request: PageRequest) -> HttpResponse:
             "search": search,
         }
 
-    form = functools.partial(TokenDaysForm, initial={"days": access.get_token_days()})
+    form = functools.partial(TokenDaysForm, initial={"days": token_pauses.get_token_days()})
     return form_pages.handle(request, "console/accounts/provider_answers.html", form, submit, build_context)

@@ -108,7 +108,11 @@ def _build_headings(health: Health) -> dict[str, dict[str, Any]]:
         headings["calls"] = {"current": format_count(total.calls, "call")}
     if reading.is_known and 0 < reading.calls < FEW_CALLS:
         headings["errors"]["detail"] = "calls failed"
-    if reading.is_failing and len(health.readings) > 1:
+    if reading.refused:
+        headings["errors"]["detail"] = f"{reading.refused:,} refused"
+    elif reading.refused is None and reading.calls >= FEW_CALLS:
+        headings["errors"]["detail"] = "refusals not known"
+    if reading.is_failing and not reading.is_refused and len(health.readings) > 1:
         headings["errors"]["detail"] = reading.contract
     if not reading.is_known:
         headings["budget"] = {"current": "Not known"}

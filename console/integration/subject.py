@@ -118,10 +118,7 @@ def list_outage_cards(
 ) -> list[outage_cards.Card]:
     callers = outages.load_callers([(integration, reading) for reading in readings if reading.is_broken])
     cards = outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
-    return [
-        replace(card, paging_doubt=paging.explain_doubt_in_outage(integration, card.outage.environment))
-        for card in cards
-    ]
+    return [replace(card, paging_doubt=paging.explain_doubt_in_outage(integration, card.outage)) for card in cards]
 
 
 def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:

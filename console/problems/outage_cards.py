@@ -43,6 +43,8 @@ class Card:
 
 
 def build_title(outage: Outage) -> str:
+    if outage.is_refusal:
+        return f"{outage.provider.name} refuses calls"
     if outage.is_broken and outage.is_recovering:
         return f"Calls to {outage.provider.name} failed"
     if outage.is_broken:

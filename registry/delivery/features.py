@@ -8,6 +8,7 @@ LAST_REPORT = "last-report"
 """Not a setting: a process that ends normally names it in its last report."""
 SIGNED_MODE = "signed-mode"
 """Not a setting: the instance adds nothing of its own where the design is blank."""
+REFUSED_CALLS = "refused-calls"
 WHOLE_CALLS = "whole-calls"
 """Not a setting: the instance can time calls to the end of their body, and asks whether it may report that."""
 SETTINGS = {
@@ -25,7 +26,7 @@ SETTINGS = {
 def parse_features(header: str) -> frozenset[str]:
     """Return the known features in a header."""
     names = frozenset(name.strip() for name in header.split(","))
-    return names & {ROLLOUTS, GRANTS, LAST_REPORT, SIGNED_MODE, WHOLE_CALLS, *SETTINGS}
+    return names & {ROLLOUTS, GRANTS, LAST_REPORT, SIGNED_MODE, WHOLE_CALLS, REFUSED_CALLS, *SETTINGS}
 
 
 def has_newer_settings(settings: Mapping[str, Any]) -> bool:

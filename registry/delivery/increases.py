@@ -22,9 +22,12 @@ class Addition(NamedTuple):
     whole_growth: list[int]
     whole_calls: WholeCalls | None
     elapsed_s: float
+    refused: int | None
 
     @property
     def is_empty(self) -> bool:
+        if self.refused:
+            return False
         return not (
             any(self.growth) or any(self.whole_growth) or (self.whole_calls and self.whole_calls.longest_open_ms)
         )
@@ -47,19 +50,24 @@ def advance_totals(
     """Return the totals to store for a process, and what they add to those `before`."""
     totals = merge_totals(counters, before)
     growth = compute_growth(before, totals, is_fresh=is_fresh)
-    for key in ("whole", "own_timeout_hit_s", "timed_out"):
+    for key in ("whole", "refused", "own_timeout_hit_s", "timed_out"):
         if key in before:
             totals[key] = before[key]
+    refused = None
+    if counters.refused is not None:
+        earlier = before.get("refused", 0 if is_fresh or not before else counters.refused)
+        totals["refused"] = max(earlier, min(counters.refused, counters.calls))
+        refused = totals["refused"] - earlier
     whole = counters.whole_calls
     if whole is None or "has_impossible_durations" in totals:
-        return totals, Addition(growth, [], None, elapsed_s)
+        return totals, Addition(growth, [], None, elapsed_s, refused)
     reported = [counters.calls, whole.rescued, whole.cancelled, whole.own_timeouts, *whole.successes, *whole.failures]
     old = before.get("whole") or ([0] * len(reported) if is_fresh or not before else reported)
     totals["whole"] = list(map(max, reported, old))
     whole_growth = list(map(sub, totals["whole"], old))
     if whole.own_timeout_ms:
         totals["own_timeout_ms"] = whole.own_timeout_ms
-    addition = Addition(growth, whole_growth, whole, elapsed_s)
+    addition = Addition(growth, whole_growth, whole, elapsed_s, refused)
     _note_timeouts(totals, addition, int(now.timestamp()))
     return totals, addition
 
@@ -90,7 +98,9 @@ def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
     whole_sums = _add_lists([[0] * len(_WHOLE_COUNTS), *(addition.whole_growth for addition in additions)])
     whole_calls = [addition.whole_calls for addition in additions if addition.whole_calls]
     older = [addition.growth[len(TOTALS) :] for addition in additions if addition.whole_calls is None]
+    refusals = [addition.refused for addition in additions if addition.refused is not None]
     return {
+        "refused": sum(refusals) if refusals else None,
         **dict(zip(TOTALS, sums, strict=False)),
         **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),
         "latency": sums[len(TOTALS) :],

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from pydantic_core import from_json, to_json
 
 from . import share_store, totals, unserved_store
-from .features import GRANTS, ROLLOUTS, WHOLE_CALLS
+from .features import GRANTS, REFUSED_CALLS, ROLLOUTS, WHOLE_CALLS
 from .increases import Addition, advance_totals
 from .reports import (
     COUNTERS,
@@ -260,7 +260,7 @@ def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now:
             "environment": key[1],
             "name": report.instance,
             "sdk": report.sdk,
-            "features": sorted(report.features - {ROLLOUTS, GRANTS, WHOLE_CALLS}),
+            "features": sorted(report.features - {ROLLOUTS, GRANTS, WHOLE_CALLS, REFUSED_CALLS}),
             "follows_rollouts": ROLLOUTS in report.features,
             "started_at": report.started_at.astimezone(UTC),
         }

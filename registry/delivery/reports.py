@@ -71,6 +71,8 @@ class Counters:
     failed_attempts: int = 0
     """Both are 0 if the SDK doesn't report them."""
     whole_calls: WholeCalls | None = None
+    refused: int | None = None
+    """Calls answered with 401, 403 or 429. None if the SDK doesn't count them."""
 
     @property
     def has_impossible_durations(self) -> bool:

@@ -12,7 +12,7 @@ ContractKey = tuple[int, int, str]
 """The IDs of the integration and the environment, and the name of the contract."""
 
 COLUMNS = """environment_id bigint, contract text, calls bigint, failures bigint, retries bigint, rejected bigint,
-    timeouts bigint, attempts bigint, failed_attempts bigint, latency bigint[], older_latency bigint[],
+    timeouts bigint, refused bigint, attempts bigint, failed_attempts bigint, latency bigint[], older_latency bigint[],
     whole_calls bigint, rescued bigint, cancelled bigint, success_latency bigint[], failure_latency bigint[],
     slowest_success_ms bigint, longest_open_ms bigint, own_timeout_ms bigint, recent bigint, minutes integer"""
 _MINUTE_ATTEMPTS = """EXCLUDED.last_minute_attempts
@@ -54,14 +54,16 @@ def build_day_statement(table: str, owner_columns: str) -> str:
     """  # noqa: S608
 
 
+_ADD_REFUSED = "refused = coalesce(stored.refused + EXCLUDED.refused, stored.refused, EXCLUDED.refused)"
 _ROWS = f"jsonb_to_recordset(%(rows)s::jsonb) AS grown (integration_id bigint, {COLUMNS})"
-_MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(COUNTERS)}"
+_MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(COUNTERS)}, refused"
 _ADD_TO_MINUTE = f"""
     INSERT INTO registry_trafficminute AS stored ({_MINUTE_COLUMNS}, minute)
-    SELECT {_MINUTE_COLUMNS}, %(minute)s FROM {_ROWS} WHERE greatest({", ".join(TOTALS)}) > 0
-    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET {_add_counts(*COUNTERS)}
+    SELECT {_MINUTE_COLUMNS}, %(minute)s FROM {_ROWS} WHERE greatest({", ".join(TOTALS)}, refused) > 0
+    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET
+        {_add_counts(*COUNTERS)}, {_ADD_REFUSED}
 """  # noqa: S608
-_TOTAL_COLUMNS = f"integration_id, environment_id, contract, {', '.join(TOTALS)}, latency"
+_TOTAL_COLUMNS = f"integration_id, environment_id, contract, {', '.join(TOTALS)}, refused, latency"
 # Only contracts of a released design have a total, so that a service with invented names can't create any number of
 # time series.
 _ADD_TO_TOTAL_AND_DAY = f"""
@@ -77,7 +79,7 @@ _ADD_TO_TOTAL_AND_DAY = f"""
     ), days AS ({build_day_statement("registry_trafficday", "integration_id")})
     INSERT INTO registry_traffictotal AS stored ({_TOTAL_COLUMNS}) SELECT {_TOTAL_COLUMNS} FROM grown
     ON CONFLICT (integration_id, environment_id, contract) DO UPDATE SET
-        {_add_counts(*TOTALS)}, {_add_buckets("latency")}
+        {_add_counts(*TOTALS)}, {_ADD_REFUSED}, {_add_buckets("latency")}
     RETURNING integration_id, environment_id, contract
 """  # noqa: S608
 

@@ -14,6 +14,7 @@ from .wording import format_rough, format_rough_ms
 WINDOW_S = 300
 FAILING_SHARE = 0.05
 BROKEN_SHARE = 0.1
+REFUSED_SHARE = 0.9
 MIN_FAILURES = 5
 MIN_EVIDENCE = 3
 """So many calls in a row, or so many that were expected and didn't come, are no accident."""
@@ -80,6 +81,10 @@ class Reading:
     """The failed calls that the caller's own breaker or limits didn't send."""
     is_partial: bool = False
     """Whether it is from a few SDKs whose calls fail, while telemetry counts most of the calls."""
+    refused: int | None = None
+    """The calls answered with 401, 403 or 429, which are not among the failed ones. None if nothing counts them."""
+    is_refused: bool = False
+    """Whether that is nearly all of the latest calls."""
 
     @property
     def starts_at(self) -> datetime:
@@ -113,7 +118,7 @@ class Reading:
 
     @property
     def is_broken(self) -> bool:
-        if self.open_breakers or self.doubt == Doubt.LOST:
+        if self.open_breakers or self.is_refused or self.doubt == Doubt.LOST:
             return True
         return self.has_enough_failures and self.share >= BROKEN_SHARE and not self.has_recovered
 
@@ -157,6 +162,8 @@ class Reading:
         """For badges and diagrams."""
         if self.doubt == Doubt.LOST:
             return "Not reached"
+        if self.is_refused:
+            return "Calls refused"
         if self.open_breakers and not self.has_many_failures:
             return "Breaker open"
         if self.is_known and self.calls:
@@ -165,6 +172,8 @@ class Reading:
 
     @property
     def sentence(self) -> str:
+        if self.is_refused:
+            return f"{self.refused:,} of {format_count(self.calls, 'call')} were refused"
         if not self.is_known:
             return "It isn't known how many calls failed"
         # Calls that an open breaker rejects may not be counted, so 0 % would be untrue.
@@ -199,6 +208,8 @@ class Reading:
     def describe_cause(self, timeouts_ms: Mapping[str, int]) -> str:
         if not self.is_known:
             return self.reason
+        if self.is_refused:
+            return "It answers with 401, 403 or 429. Check the credential and the quota."
         if name := self.find_timeout(timeouts_ms):
             return describe_timeouts([Timeout(timeouts_ms[name], name)])
         if self.wait_ms >= LONG_WAIT_MS:
@@ -224,7 +235,7 @@ def choose_source(reported: Reading, observed: Reading | None, retries: int) -> 
         reported = replace(reported, cause=observed.cause, status=observed.status)
     if 2 * (reported.calls + retries) >= observed.calls:
         return reported
-    if reported.rank[:2] > observed.rank[:2]:
+    if replace(reported, is_refused=False).rank[:2] > observed.rank[:2]:
         return replace(reported, is_partial=True)
     return observed
 
@@ -239,6 +250,7 @@ def add_up(readings: Sequence[Reading]) -> Reading:
         calls=sum(reading.calls for reading in readings),
         failed=sum(reading.failed for reading in readings),
         rejected=sum(reading.rejected for reading in readings),
+        refused=sum(reading.refused or 0 for reading in readings) or worst.refused,
         doubt=worst.doubt or max(reading.doubt for reading in readings),
         open_breakers=sum(reading.open_breakers for reading in readings),
         breakers=sum(reading.breakers for reading in readings),

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple
 
-from .current import SDK, WINDOW_S, Reading, is_failing_share
+from .current import MIN_EVIDENCE, MIN_FAILURES, REFUSED_SHARE, SDK, WINDOW_S, Reading, is_failing_share
 
 
 class Minute(NamedTuple):
@@ -14,6 +14,7 @@ class Minute(NamedTuple):
     rejected: int
     timeouts: int
     retries: int
+    refused: int | None = None
 
     @property
     def attempted(self) -> int:
@@ -30,8 +31,8 @@ class Minute(NamedTuple):
 
 def add_minutes(minutes: Sequence[Minute]) -> Minute:
     """Return the sums of the counters of at least one minute."""
-    starts, *counters = zip(*minutes, strict=True)
-    return Minute(min(starts), *map(sum, counters))
+    starts, *counters, _ = zip(*minutes, strict=True)
+    return Minute(min(starts), *map(sum, counters))._replace(refused=_add_refused(minutes))
 
 
 def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float = 0) -> Reading:
@@ -46,7 +47,25 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
         reading.cause = "cut_off" if 2 * latest.timeouts >= latest.failures else "error"
     elif reading.failed:
         reading.cause = "rejected"
+    reading.refused = _add_refused(minutes)
+    reading.is_refused = not reading.is_broken and _are_latest_refused(minutes)
     return reading
+
+
+def _add_refused(minutes: Sequence[Minute]) -> int | None:
+    counts = [minute.refused for minute in minutes if minute.refused is not None]
+    return sum(counts) if counts else None
+
+
+def _are_latest_refused(minutes: Sequence[Minute]) -> bool:
+    """Judge the newest minutes that have enough calls, so that a renewed credential shows within a minute."""
+    calls = refused = 0
+    for minute in minutes:
+        calls += minute.calls
+        refused += minute.refused or 0
+        if calls >= MIN_FAILURES:
+            break
+    return refused >= max(MIN_EVIDENCE, REFUSED_SHARE * calls)
 
 
 def has_recent_success(minutes: Sequence[Minute], reported_s: float) -> bool:
@@ -58,8 +77,9 @@ def find_failing_since(minutes: Sequence[Minute]) -> float:
     """Return the start of the latest run of failing minutes, or 0. `minutes` has the newest first."""
     since_s = 0.0
     for minute in minutes:
-        if since_s and (not minute.is_failing or since_s - minute.starts_s > WINDOW_S):
+        is_failing = minute.is_failing or _are_latest_refused([minute])
+        if since_s and (not is_failing or since_s - minute.starts_s > WINDOW_S):
             break
-        if minute.is_failing:
+        if is_failing:
             since_s = minute.starts_s
     return since_s

@@ -40,7 +40,8 @@ from registry.models import Integration, Person, Release, SignOff
 from registry.services.accounts import access
 call_command("verify", "--all")
 call_command("verify_trail")
-print(f"strict: {access.is_strict()}, token days: {access.get_token_days()}, ", end="")
+from registry.access import token_pauses
+print(f"strict: {access.is_strict()}, token days: {token_pauses.get_token_days()}, ", end="")
 print(f"{SignOff.objects.count()} signatures, {Release.objects.count()} releases")
 integration = Integration.objects.get()
 client = Client()

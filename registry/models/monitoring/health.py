@@ -34,7 +34,8 @@ _HEALTH = f"""
             FROM registry_observedreading WHERE {_OWN_ROWS}),
         'minutes', ARRAY(
             SELECT jsonb_build_array(
-                environment_id, contract, extract(epoch FROM minute), calls, failures, rejected, timeouts, retries)
+                environment_id, contract, extract(epoch FROM minute),
+                calls, failures, rejected, timeouts, retries, refused)
             FROM registry_trafficminute WHERE {_OWN_ROWS} AND minute >= asked.starts_at ORDER BY minute DESC),
         'reports', ARRAY(
             SELECT jsonb_build_array(

@@ -39,6 +39,8 @@ class TrafficMinute(models.Model):
     retries = models.PositiveBigIntegerField(default=0)
     rejected = models.PositiveBigIntegerField(default=0)
     timeouts = models.PositiveBigIntegerField(default=0)
+    refused = models.PositiveBigIntegerField(null=True)
+    """Null if no instance counts the answers 401, 403 and 429."""
 
     class Meta:
         constraints = (
@@ -144,6 +146,8 @@ class TrafficTotal(models.Model):
     retries = models.PositiveBigIntegerField(default=0)
     rejected = models.PositiveBigIntegerField(default=0)
     timeouts = models.PositiveBigIntegerField(default=0)
+    refused = models.PositiveBigIntegerField(null=True)
+    """Null if no instance counts the answers 401, 403 and 429."""
     attempts = models.PositiveBigIntegerField(default=0, db_default=0)
     failed_attempts = models.PositiveBigIntegerField(default=0, db_default=0)
     latency = ArrayField(models.BigIntegerField(), default=list)

@@ -5,7 +5,6 @@ from django.db import transaction
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import AccessPolicy, Person
-from registry.models.accounts.access import DEFAULT_TOKEN_DAYS
 from registry.services.audit import events
 from registry.support.errors import Invalid
 
@@ -27,12 +26,6 @@ def set_mode(*, is_strict: bool, by: Person) -> None:
         before, after = ("open", "strict") if is_strict else ("strict", "open")
         data = {"before": {"mode": before}, "after": {"mode": after}}
         events.record("access.changed", by=by, subject="access/mode", data=data)
-
-
-def get_token_days() -> int:
-    """Return how long personal tokens work after their user's last single sign-on. 0 means no limit."""
-    policy = AccessPolicy.objects.first()
-    return policy.token_days if policy else DEFAULT_TOKEN_DAYS
 
 
 @transaction.atomic

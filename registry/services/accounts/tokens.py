@@ -10,10 +10,10 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.access.token_pauses import compute_pause_time
 from registry.design.record.findings import Problem
 from registry.models import Environment, Person, System, Token
 from registry.models.withholdings import select_withholding_state
-from registry.services.accounts import access
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support import released_api
@@ -127,14 +127,6 @@ def revoke(token: Token, *, by: Person) -> Token:
         locked_token.save(update_fields=("revoked_at",))
         events.record("token.revoked", by=by, subject=f"token/{locked_token.prefix}", data={"name": locked_token.name})
     return locked_token
-
-
-def compute_pause_time(person: Person) -> datetime | None:
-    """Return when the user's personal tokens stop working unless they sign in at the provider, if there is a limit."""
-    if person.sso_signed_in_at is None or person.has_usable_password():
-        return None
-    days = access.get_token_days()
-    return person.sso_signed_in_at + timedelta(days=days) if days else None
 
 
 def find(plaintext: str) -> Token | None:

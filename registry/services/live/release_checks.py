@@ -30,7 +30,7 @@ from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
-from registry.services.accounts import alerting_tokens
+from registry.services import alerting_tokens
 from registry.services.live import board, pact_status, releases
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan
@@ -214,6 +214,8 @@ def _check_observed_errors(health: Health, revision: Revision, environment: Envi
     if headline is None or not headline.calls:
         return [Check("observed_errors", "not_checked", f"No calls in {environment.name} were counted lately.")]
     text = _describe_reading(headline, environment)
+    if headline.is_refused:
+        return [Check("observed_errors", "not_checked", f"{text} They don't count as errors.")]
     if any(100 * reading.share > allowed_percent for reading in readings):
         return [Check("observed_errors", "not_checked", f"{text} These are too few to judge.")]
     return [Check("observed_errors", "passed", text)]

@@ -21,6 +21,10 @@ def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> 
     if is_open_everywhere:
         return f"{effect} Every instance last reported its breaker as open already."
     if newest := _find_newest(minutes):
+        if newest.refused:
+            return (
+                f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.refused:,} were refused."
+            )
         return f"{effect} Of {_describe_calls(newest)}, {newest.attempted - newest.failed:,} succeeded."
     return effect
 

@@ -33,7 +33,7 @@ from registry.services.monitoring import latest_calls, reported_timeouts
 from registry.services.monitoring.reported_timeouts import ReportedTimeouts
 from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
-from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, SDK, Reading, is_failing_share
+from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, REFUSED_SHARE, SDK, Reading, is_failing_share
 from registry.telemetry.expired_timeouts import Timeout, describe_timeouts, find_timeouts
 
 MAX_INTEGRATIONS = 300
@@ -44,6 +44,7 @@ _SUSPECTS = """
         SELECT integration_id, environment_id, 'failing' FROM registry_trafficminute WHERE minute >= %(starts_at)s
         GROUP BY integration_id, environment_id, contract
         HAVING sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
+            OR bool_or(refused > 0 AND refused >= %(refused_share)s * calls)
         UNION ALL
         SELECT integration_id, environment_id, 'failing' FROM registry_instancereport
         WHERE reported_at >= %(reported_since)s
@@ -147,6 +148,10 @@ class Outage:
         return self.callers[0].reading.is_broken
 
     @property
+    def is_refusal(self) -> bool:
+        return all(caller.reading.is_refused for caller in self.callers)
+
+    @property
     def is_over(self) -> bool:
         return not self.is_broken and all(caller.reading.has_recovered for caller in self.callers)
 
@@ -211,6 +216,7 @@ def list_suspect_ids(*, limit: int | None) -> list[int]:
         reported_since=timezone.now() - SILENT_AFTER,
         failures=MIN_EVIDENCE,
         share=FAILING_SHARE,
+        refused_share=REFUSED_SHARE,
         limit=limit,
     )
     return [row.integration_id for row in suspects]
@@ -327,7 +333,7 @@ def _add_minutes(callers: list[Caller]) -> None:
         reading = caller.reading
         latest = latest_by_place[caller.integration.pk, caller.environment.pk, reading.contract]
         # Calls that an open breaker rejects may not be counted.
-        if reading.source == SDK and (latest.failed.total() or not reading.open_breakers):
+        if reading.source == SDK and not reading.is_refused and (latest.failed.total() or not reading.open_breakers):
             caller.latest = latest
         caller.minutes = minutes_by_place[caller.integration.pk, caller.environment.pk].get(reading.contract, [])
         if reading.source == SDK and reading.open_breakers:

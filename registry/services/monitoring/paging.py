@@ -10,6 +10,7 @@ from registry.models import Environment, Integration
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting.evidence import load_evidence
 from registry.services.monitoring.alerting.states import AlertState, State, check_alerts
+from registry.services.monitoring.outages import Outage
 
 PAGERS = ("pagerduty:", "webhook:")
 """Other pagers than PagerDuty are reached by a webhook."""
@@ -41,7 +42,7 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
     return "" if has_pagers else "Nobody is paged"
 
 
-def explain_doubt_in_outage(integration: Integration, environment: Environment, *, is_refusal: bool = False) -> str:
+def explain_doubt_in_outage(integration: Integration, outage: Outage) -> str:
     """An alert on a service's own metric may be about its calls."""
-    names = (CUSTOM.alert, *([REFUSED_CALLS.alert] if is_refusal else FAILING_CALL_ALERTS))
-    return explain_doubt(state for state in load_states(integration, environment) if state.alert.name in names)
+    names = (CUSTOM.alert, *([REFUSED_CALLS.alert] if outage.is_refusal else FAILING_CALL_ALERTS))
+    return explain_doubt(state for state in load_states(integration, outage.environment) if state.alert.name in names)

@@ -4,8 +4,8 @@
 const { Worker } = require("./builtins.js").workerThreads;
 
 /**
- * `fullBody` has the optional fields. It is sent afterwards, if the answer shows that the registry accepts them.
- * @typedef {{ url: string, init: RequestInit, fullBody?: string }} LastRequest
+ * `fullBodies` have the optional fields. The first one whose key is true in the registry's answer is sent afterwards.
+ * @typedef {{ url: string, init: RequestInit, fullBodies?: Record<string, string> }} LastRequest
  */
 /** @typedef {{ request: LastRequest, warn: (message: string) => void }} LastReport */
 
@@ -14,11 +14,12 @@ const [PENDING, TAKEN, FAILED] = [0, 1, 2];
 // The main thread does no more I/O at exit. The code is text, so that it survives bundlers.
 const SENDER = `
   const { requests, states } = require("node:worker_threads").workerData;
-  requests.forEach(async ({ url, init, fullBody }, index) => {
+  requests.forEach(async ({ url, init, fullBodies }, index) => {
     const send = (body) => fetch(url, { ...init, body }).catch(() => undefined);
     let response = await send(init.body);
-    const reply = fullBody && (await response?.json().catch(() => undefined));
-    if (reply?.accepts_whole_calls === true) response = await send(fullBody);
+    const reply = fullBodies && (await response?.json().catch(() => undefined));
+    const accepted = reply && Object.keys(fullBodies).find((key) => reply[key] === true);
+    if (accepted) response = await send(fullBodies[accepted]);
     Atomics.store(states, index, response?.ok ? ${TAKEN} : ${FAILED});
     Atomics.notify(states, index);
   });

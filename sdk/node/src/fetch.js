@@ -327,6 +327,7 @@ class Call {
     this.#count(failed, this.#request.init.stream ? this.#outcome.response?.body : undefined);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
+    this.#tally.countStatus(response.status);
     response.verdict = { attempts: this.attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
     return response;
   }

@@ -16,7 +16,7 @@ const { SDK } = require("./version.js");
 
 const GATHER_MS = 50;
 const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false, wholeCalls: false };
-const ALL_OPTIONAL_FIELDS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
+const WITH_WHOLE_CALLS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
 const MAX_WARNINGS = 200;
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
@@ -68,8 +68,13 @@ class Reporter {
     if (!integration) return undefined;
     const request = this.#remote.describePost("instances", this.#buildReport(true), !process.exitCode);
     if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
-    const fullBody = this.#fields.wholeCalls ? undefined : JSON.stringify(this.#buildReport(true, ALL_OPTIONAL_FIELDS));
-    return request && { request: { ...request, fullBody }, warn: integration.warn.bind(integration) };
+    const fullBodies = this.#fields.wholeCalls
+      ? undefined
+      : {
+          accepts_refused: JSON.stringify(this.#buildReport(true, { ...WITH_WHOLE_CALLS, refused: true })),
+          accepts_whole_calls: JSON.stringify(this.#buildReport(true, WITH_WHOLE_CALLS)),
+        };
+    return request && { request: { ...request, fullBodies }, warn: integration.warn.bind(integration) };
   }
 
   /** @param {boolean} isLast */
@@ -118,6 +123,7 @@ class Reporter {
       attempts: reply.accepts_attempts === true,
       callerTimeouts: reply.accepts_caller_timeouts === true,
       wholeCalls: reply.accepts_whole_calls === true,
+      refused: reply.accepts_refused === true,
       mergesUnserved: reply.accepts_whole_calls !== true,
     };
     if (Array.isArray(reply.warnings)) this.#logOnce(reply.warnings.map(String));

@@ -2,6 +2,7 @@
 
 const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
 const OWN_TIMEOUT_REPORTED_MS = 300_000;
+const REFUSALS = [401, 403, 429];
 const MAX_OPEN_BODIES = 2_000;
 
 /**
@@ -11,6 +12,7 @@ const MAX_OPEN_BODIES = 2_000;
  * @property {boolean} attempts
  * @property {boolean} callerTimeouts
  * @property {boolean} wholeCalls
+ * @property {boolean} [refused]
  * @property {boolean} [mergesUnserved] whether it is an older one, which gets calls without settings among the others
  */
 /** @typedef {"succeeded" | "rescued" | "failed"} Ending */
@@ -23,6 +25,7 @@ class Tally {
   #failures = createBuckets();
   #slowestSuccessMs = 0;
   #rescued = 0;
+  #refused = 0;
   #ownTimeouts = 0;
   #lastOwnTimeout = { ms: 0, at: -Infinity };
   #bodyFailures = 0;
@@ -44,6 +47,11 @@ class Tally {
     if (failed) this.counters.failures++;
     this.#latency[findBucket(ms)]++;
     this.#sumMs += ms;
+  }
+
+  /** Notes the status that the caller got. @param {number} status */
+  countStatus(status) {
+    if (REFUSALS.includes(status)) this.#refused++;
   }
 
   /** Adds the duration of a counted call, with its body. @param {Ending} ending @param {number} ms */
@@ -95,6 +103,7 @@ class Tally {
       failures: counters.failures + this.#bodyFailures,
       timeouts: counters.timeouts + this.#bodyTimeouts,
       ...(fields.attempts && { attempts, failed_attempts: failedAttempts }),
+      ...(fields.refused && { refused: this.#refused }),
       ...(fields.latency && { latency: { buckets: [...this.#latency], sum_ms: Math.round(this.#sumMs) } }),
       ...(fields.wholeCalls && { whole_calls: this.#reportWholeCalls(longestOpenMs) }),
     };

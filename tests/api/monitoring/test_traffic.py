@@ -42,6 +42,7 @@ def test_metrics_report_calls_breakers_and_latency(approved: Integration, catalo
     }
     buckets = {name: samples.pop(name) for name in [*samples] if "_bucket" in name}
     assert samples == {
+        "registry_integration_instances{environment=production,integration=orders-to-payments}": 2,
         f"registry_integration_requests_total{{{PLACE}}}": 10,
         f"registry_integration_failures_total{{{PLACE}}}": 4,
         f"registry_integration_attempts_total{{{PLACE}}}": 13,

@@ -9,8 +9,9 @@ from django.test import Client
 from django.utils import timezone
 
 from console.accounts import openid_connect
+from registry.access import token_pauses
 from registry.models import Event, Person, ProviderAnswer, SignOff
-from registry.services.accounts import access, links, people, recovery, tokens
+from registry.services.accounts import links, people, recovery, tokens
 from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
 from registry.support.errors import Conflict
@@ -248,5 +249,5 @@ def test_personal_tokens_pause_until_the_next_single_sign_on(provider, ada, clie
     assert request_after(400).status_code == 401
     assert sign_in(ada).post(PAGE, {"days": "-1"}).status_code == 400
     assert sign_in(ada).post(PAGE, {"days": "0"}).status_code == 302
-    assert (access.get_token_days(), request_after(400).status_code) == (0, 200)
+    assert (token_pauses.get_token_days(), request_after(400).status_code) == (0, 200)
     assert Event.objects.get(kind="access.token_days_changed").details["before"] == {"token_days": 30}

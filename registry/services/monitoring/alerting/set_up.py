@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from django.utils import timezone
 
 from registry.models import AlertingToken, AlertTest, Environment, LoadedRoutes
-from registry.services.accounts import alerting_tokens
+from registry.services import alerting_tokens
 from registry.services.monitoring.alerting.evidence import Servers
 from registry.services.monitoring.alerting.states import explain_unread
 

@@ -76,6 +76,16 @@ def a_call_counts_once_with_its_last_outcome(bench: Bench) -> None:
 
 
 @case("reports")
+def refused_calls_are_counted_apart_from_failures(bench: Bench) -> None:
+    bench.registry.report_answer["accepts_refused"] = True
+    bench.obey(retry={"max_retries": 1, "on_statuses": [429]})
+    bench.provider.will(401, 403, 429, 429, 429, 200, 404)
+    assert [bench.call()["status"] for _ in range(5)] == [401, 403, 429, 200, 404]
+    counters = bench.stop_and_read_counters()
+    assert (counters["calls"], counters["failures"], counters["refused"]) == (5, 0, 3)
+
+
+@case("reports")
 def an_older_registry_gets_only_the_counters_that_it_knows(bench: Bench) -> None:
     bench.obey()
     bench.provider.will(503, 200)

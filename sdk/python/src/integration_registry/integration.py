@@ -159,9 +159,9 @@ class Outlet:
             return
         failed = call.has_failed
         now = time.monotonic()
-        self.line.count_call(call.contract, failed=failed)
-        durations.add_call(call, now, failed=failed)
         outcome = str(call.last_result.status) if isinstance(call.last_result, Answered) else call.last_result.problem
+        self.line.count_call(call.contract, failed=failed, is_refused=outcome in ("401", "403", "429"))
+        durations.add_call(call, now, failed=failed)
         self.stats.note(outcome, failed=failed or outcome == "429", seconds=now - call.started_at)
         if call.has_unexpected_redirect:
             log.warning("%s answered %s, and the redirect was not followed: the call has failed", self.name, outcome)
@@ -175,7 +175,14 @@ class Outlet:
         return breaker
 
     def report_counters(
-        self, *, latency: bool, attempts: bool, whole_calls: bool = False, is_last: bool = False, unserved: bool = False
+        self,
+        *,
+        latency: bool,
+        attempts: bool,
+        whole_calls: bool = False,
+        refused: bool = False,
+        is_last: bool = False,
+        unserved: bool = False,
     ) -> dict[str, Any]:
         """Durations are read before the calls, so that a call that ends meanwhile can't make them too many."""
         durations = self._unserved_durations if unserved else self._durations
@@ -189,6 +196,8 @@ class Outlet:
         _add_totals(counters, body_problems)
         if not attempts:
             del counters["attempts"], counters["failed_attempts"]
+        if not refused:
+            del counters["refused"]
         if self.merges_unserved_calls and not unserved:
             _add_totals(counters, self.report_counters(latency=latency, attempts=attempts, unserved=True))
         return counters
@@ -362,6 +371,7 @@ class Integration:
         attempts: bool = False,
         caller_timeouts: bool = False,
         whole_calls: bool | None = None,
+        refused: bool = False,
         is_last: bool = False,
     ) -> dict[str, Any]:
         """Return this integration's part of the report. Older registries refuse the optional fields."""
@@ -385,7 +395,7 @@ class Integration:
             "breakers": breakers,
             "counters": {
                 outlet.name: outlet.report_counters(
-                    latency=latency, attempts=attempts, whole_calls=bool(whole_calls), is_last=is_last
+                    latency=latency, attempts=attempts, whole_calls=bool(whole_calls), refused=refused, is_last=is_last
                 )
                 for outlet in outlets
                 if outlet.merges_unserved_calls or not outlet.is_unserved

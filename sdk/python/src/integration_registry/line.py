@@ -35,6 +35,8 @@ class Counters:
     retries: int = 0
     rejected: int = 0
     timeouts: int = 0
+    refused: int = 0
+    """Only for reports."""
 
 
 class Line:
@@ -175,11 +177,12 @@ class Line:
         with self._lock:
             self._limiter.share.accept(answer, self._clock())
 
-    def count_call(self, contract: Contract | None = None, *, failed: bool) -> None:
+    def count_call(self, contract: Contract | None = None, *, failed: bool, is_refused: bool = False) -> None:
         with self._lock:
             counters = self._select_counters(contract)
             counters.calls += 1
             counters.failures += failed
+            counters.refused += is_refused
 
     def count_rejection(self, contract: Contract | None = None) -> None:
         with self._lock:
@@ -195,7 +198,8 @@ class Line:
     def counters(self) -> dict[str, int]:
         """Return the totals of all calls, with or without settings."""
         unserved = self.report_counters(unserved=True)
-        return {name: count + unserved[name] for name, count in self.report_counters(unserved=False).items()}
+        served = self.report_counters(unserved=False)
+        return {name: count + unserved[name] for name, count in served.items() if name != "refused"}
 
     def report_counters(self, *, unserved: bool) -> dict[str, int]:
         with self._lock:

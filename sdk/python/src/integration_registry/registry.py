@@ -476,6 +476,7 @@ class Registry(forks.ForkAware):
             "attempts": self._remote.takes_attempts,
             "caller_timeouts": self._remote.takes_caller_timeouts,
             "whole_calls": self._remote.takes_whole_calls,
+            "refused": self._remote.takes_refused,
         }
 
     def _send_report(self) -> float:

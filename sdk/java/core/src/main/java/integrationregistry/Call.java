@@ -223,6 +223,7 @@ final class Call<T> implements AutoCloseable {
       progress.markFailed();
       LOG.warn("{} returned {}, and the redirect was not followed: the call failed", contract.name(), status);
     }
+    progress.receiveStatus(status);
     progress.logAction(status, action);
     boolean isListed = contract.retry().onStatuses().contains(status);
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {

@@ -24,6 +24,7 @@ final class CallCounts {
   private long retries;
   private long rejected;
   private long timeouts;
+  private long refused;
   private long reportOnlyFailures;
   private long reportOnlyTimeouts;
   private long slowestSuccessNanos;
@@ -48,6 +49,10 @@ final class CallCounts {
 
   synchronized void countRejection() {
     rejected++;
+  }
+
+  synchronized void countRefusal() {
+    refused++;
   }
 
   synchronized void countCancellation() {
@@ -118,6 +123,7 @@ final class CallCounts {
     sum.failedAttempts += failedAttempts;
     sum.retries += retries;
     sum.rejected += rejected;
+    sum.refused += refused;
     sum.timeouts += timeouts;
     sum.reportOnlyFailures += reportOnlyFailures;
     sum.reportOnlyTimeouts += reportOnlyTimeouts;
@@ -138,6 +144,9 @@ final class CallCounts {
     report.put("timeouts", timeouts + reportOnlyTimeouts);
     if (fields.attempts()) {
       report.putAll(Map.of("attempts", attempts, "failed_attempts", failedAttempts));
+    }
+    if (fields.refused()) {
+      report.put("refused", refused);
     }
     if (fields.latency()) {
       report.put("latency", Map.of("buckets", latencyBuckets.clone(), "sum_ms", Math.round(sumMs)));

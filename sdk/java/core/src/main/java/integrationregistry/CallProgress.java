@@ -52,6 +52,7 @@ final class CallProgress {
   private int retries;
   private boolean isDone;
   private boolean hasFailed;
+  private boolean isRefused;
   private boolean wasRetried;
   private boolean isCancelled;
   private boolean lacksAddress;
@@ -185,6 +186,7 @@ final class CallProgress {
     attempts++;
     wasRetried = retries > 0;
     hasHeaders = false;
+    isRefused = false;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
   }
@@ -252,6 +254,16 @@ final class CallProgress {
     hasFailed = failed;
   }
 
+  void receiveStatus(int status) {
+    isRefused = status == 401 || status == 403 || status == 429;
+  }
+
+  private void countRefusal() {
+    if (isRefused) {
+      counts.countRefusal();
+    }
+  }
+
   /** The action may be null. */
   void logAction(Object status, ErrorAction action) {
     if (action != null && LOGGED_ACTIONS.contains(action)) {
@@ -305,6 +317,7 @@ final class CallProgress {
   void handOver(BodyProgress body) {
     counts.shownTimeoutNanos = shownTimeoutNanos;
     body.handOver(hasFailed, wasRetried, shownTimeoutNanos);
+    countRefusal();
     counts.openBodies.trim();
   }
 
@@ -325,6 +338,7 @@ final class CallProgress {
     }
     if (isDone || hasTimedOut || hasFailedSoFar) {
       counts.countEndedCall(hasFailed, wasRetried, System.nanoTime() - startedAt);
+      countRefusal();
     } else if (isCancelled) {
       counts.countCancellation();
     }

@@ -165,6 +165,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     } else {
       progress.endAttempt(hasFailed, false);
     }
+    progress.receiveStatus(GrpcCodes.toStatus(code));
     progress.logAction(code, action);
     boolean canRefresh = options.getCredentials() != null && !wasRefreshed;
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && canRefresh) {

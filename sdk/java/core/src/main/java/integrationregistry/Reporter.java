@@ -31,8 +31,13 @@ final class Reporter {
    * answered without accepting whole calls gets the calls without settings among the others.
    */
   record OptionalFields(
-      boolean latency, boolean attempts, boolean callerTimeouts, boolean wholeCalls, boolean mergesUnserved) {
-    static final OptionalFields NONE = new OptionalFields(false, false, false, false, false);
+      boolean latency,
+      boolean attempts,
+      boolean callerTimeouts,
+      boolean refused,
+      boolean wholeCalls,
+      boolean mergesUnserved) {
+    static final OptionalFields NONE = new OptionalFields(false, false, false, false, false, false);
 
     static OptionalFields parse(JsonNode reply) {
       boolean wholeCalls = reply.path("accepts_whole_calls").booleanValue();
@@ -40,12 +45,13 @@ final class Reporter {
           reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(CallCounts.LATENCY_BUCKETS_MS)),
           reply.path("accepts_attempts").booleanValue(),
           reply.path("accepts_caller_timeouts").booleanValue(),
+          reply.path("accepts_refused").booleanValue(),
           wholeCalls,
           !wholeCalls);
     }
 
     OptionalFields fallBack() {
-      return new OptionalFields(false, false, false, false, mergesUnserved);
+      return new OptionalFields(false, false, false, false, false, mergesUnserved);
     }
   }
 

@@ -11,7 +11,8 @@ import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.Test;
 
 class OpenBodiesTest {
-  private static final Reporter.OptionalFields ALL_FIELDS = new Reporter.OptionalFields(true, true, true, true, false);
+  private static final Reporter.OptionalFields ALL_FIELDS =
+      new Reporter.OptionalFields(true, true, true, true, true, false);
 
   @Test
   void aTotalOnlyFailsTheBodyThatIsRead() throws Exception {

@@ -3,8 +3,8 @@
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.access.token_pauses import compute_pause_time
 from registry.models import AlertingToken, Token
-from registry.services.accounts.tokens import compute_pause_time
 
 Purpose = AlertingToken.Purpose
 EFFECTS = {

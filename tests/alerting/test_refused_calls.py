@@ -1,0 +1,50 @@
+"""A provider that refuses every call is a problem, although no call fails."""
+
+from datetime import timedelta
+
+import pytest
+from django.utils import timezone
+
+from registry.services.live import release_checks
+from registry.services.live.instances import Counters
+from tests.console.browsing import sign_in, text
+from tests.reporting import SLUG, send_report
+
+
+@pytest.fixture
+def report(approved, monkeypatch):
+    times = [timezone.now()]
+    monkeypatch.setattr(timezone, "now", lambda: times[-1])
+
+    def send(calls, refused):
+        times.append(times[-1] + timedelta(minutes=1))
+        send_report(started_at=times[0], counters={"payments-api": Counters(calls, refused=refused)})
+
+    return send
+
+
+@pytest.mark.slow
+def test_refused_calls_are_a_problem_until_calls_pass_again(report, approved, production, oncall, client):
+    browser = sign_in(oncall)
+    report(100, 2)
+    assert "refuses calls" not in text(browser.get("/problems/"))
+    report(200, 101)
+    for path in ("/problems/", f"/integrations/{SLUG}/"):
+        page = text(browser.get(path))
+        assert "Payment Service refuses calls" in page and "101 of 200 calls were refused" in page
+        assert "succeeded" not in page and "calls failed" not in page
+    assert "succeeded" not in text(browser.get(f"/integrations/{SLUG}/live/open-breaker/"))
+    assert release_checks.is_possible(release_checks.check_release(approved, approved.in_force, production))
+    report(300, None)  # An SDK leaves optional counts out after an error.
+    report(400, 101)
+    assert "refuses calls" not in text(browser.get("/problems/"))
+    assert (
+        f'refused_total{{contract="payments-api",environment="production",integration="{SLUG}"}} 101.0'
+        in client.get("/metrics").text
+    )
+
+
+def test_the_refusals_of_an_older_sdk_are_not_known(report, oncall, client):
+    report(100, None)
+    assert "refusals not known" in text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
+    assert "refused_total{" not in client.get("/metrics").text
