@@ -14,7 +14,6 @@ from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
-from registry.design.record import DesignRecord
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
 from registry.services.monitoring import synthetic_checks
 from registry.services.monitoring.synthetic_checks import CheckTarget
@@ -43,7 +42,11 @@ class SyntheticCheckResult(Shape):
     why_not: str
     """Why the contract can't be checked."""
     is_running: bool
-    """Whether the check was started."""
+    """Whether the check was started, and its integration is not retired."""
+    is_paused: bool
+    """Whether it waits until the environment serves its contract."""
+    has_run_lately: bool
+    """False if a run is over five minutes late, or the last one called something else."""
     outcome: Literal["passed", "failed", "not_checked"]
     """The last result."""
     detail: str
@@ -87,9 +90,8 @@ class SyntheticCheckList(Endpoint):
     def get(self, request: Request, slug: str) -> SyntheticChecks:
         """List the synthetic checks with their results and outages."""
         owner = get_integration(slug)
-        record = owner.in_force.record if owner.in_force else DesignRecord()
         return SyntheticChecks(
-            checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner, record)],
+            checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner)],
             outages=[_serialize_outage(outage) for outage in synthetic_checks.list_outages(owner)],
         )
 

@@ -38,7 +38,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     }
     values_by_environment = history.load_last_hour(integration, shares)
     environments = list(values_by_environment)
-    targets = synthetic_checks.list_targets(integration, integration.in_force.record)
+    targets = synthetic_checks.list_targets(integration)
     return {
         "integration": integration,
         "pact_problem": pact_status.find_problem(integration),

@@ -69,19 +69,20 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     """Start the check of a contract in one environment, or change what it requests."""
     integration, target = _find_target(request, slug, environment, contract)
     place = f"{contract} in {target.environment.name}"
-    checks_url = _build_checks_url(slug)
+    overview_url = reverse("integration", args=[slug])
 
     def submit(fields: form_pages.FormData) -> HttpResponse:
-        synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
-        messages.success(request, f"{place} is checked within a minute.")
-        return redirect(checks_url)
+        check = synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
+        when = "once it is served" if check.is_paused else "within a minute"
+        messages.success(request, f"{place} is checked {when}.")
+        return redirect(overview_url)
 
     address = f"URL: {target.request.url}" if target.request else target.why_not
     context = {
         "title": f"Check {place}",
         "lead": f"At intervals, the registry {HELP[target.protocol][0]}. {address}",
         "button": "Save" if target.is_running else "Start the check",
-        "crumb": form_pages.Link(integration.name, checks_url),
+        "crumb": form_pages.Link(integration.name, overview_url),
     }
     form_class = partial(CheckForm, target=target, slug=slug)
     return form_pages.handle(request, form_pages.TEMPLATE, form_class, submit, lambda: context)
@@ -93,7 +94,7 @@ def stop(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     if target.check:
         synthetic_checks.stop(target.check, by=get_user(request))
     messages.success(request, f"The check of {contract} in {target.environment.name} is stopped.")
-    return redirect(_build_checks_url(slug))
+    return redirect("integration", slug)
 
 
 def _find_target(
@@ -105,9 +106,5 @@ def _find_target(
         raise Http404("No version is approved yet.")
     target = synthetic_checks.find(integration, environment, contract)
     if target is None:
-        raise Http404("The approved version has no such contract in this environment.")
+        raise Http404("This environment has no such contract.")
     return integration, target
-
-
-def _build_checks_url(slug: str) -> str:
-    return reverse("integration", args=[slug], query={"show": "checks"}, fragment="checks")

@@ -1,6 +1,6 @@
 """Synthetic checks: requests that the registry sends to providers at intervals, and their results."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Self
 
 from django.db import models
@@ -11,16 +11,22 @@ from ..authoring.integrations import Integration
 from ..catalog import Environment
 from ..checks import both_or_neither
 
+MAX_DELAY = timedelta(minutes=5)
+"""How late a run may be before the last result is stale."""
+
 
 class SyntheticCheckQuerySet(models.QuerySet["SyntheticCheck"]):
-    def running(self) -> Self:
+    def started(self) -> Self:
         """Select checks that were not stopped, of integrations with settings in force."""
         retired = Q(integration__state=Integration.State.RETIRED)
         return self.filter(due_at__isnull=False, integration__in_force__isnull=False).exclude(retired)
 
+    def running(self) -> Self:
+        return self.started().filter(is_paused=False)
+
     def due(self, at: datetime) -> Self:
         """Select checks whose time has come."""
-        return self.running().filter(due_at__lte=at)
+        return self.started().filter(due_at__lte=at)
 
 
 class SyntheticCheck(models.Model):
@@ -45,6 +51,12 @@ class SyntheticCheck(models.Model):
     detail = models.CharField(max_length=500, blank=True)
     duration_ms = models.PositiveIntegerField(null=True)
     checked_at = models.DateTimeField(null=True)
+    stale_at = models.DateTimeField(null=True)
+    """When the last result stops being evidence. Unlike `due_at`, a run that never ends doesn't move it."""
+    is_paused = models.BooleanField(default=False, db_default=False)
+    """Whether the served version lacks the contract."""
+    target_hash = models.CharField(max_length=64, blank=True, default="", db_default="")
+    """The hash of where and when the served version is checked."""
 
     objects = SyntheticCheckQuerySet.as_manager()
 
@@ -55,6 +67,12 @@ class SyntheticCheck(models.Model):
             models.CheckConstraint(condition=both_or_neither("duration_ms", "checked_at"), name="synthetic_check_run"),
         )
         indexes = (models.Index(fields=("due_at",), condition=Q(due_at__isnull=False), name="synthetic_check_due"),)
+
+    def has_run_lately(self, now: datetime) -> bool:
+        """Whether the last result is about what is served, and no run was missed since."""
+        if self.due_at is None or self.is_paused or not self.outcome:
+            return False
+        return now < self.due_at + MAX_DELAY and (self.stale_at is None or now < self.stale_at)
 
 
 class SyntheticCheckHour(models.Model):

@@ -1,7 +1,7 @@
 """Starts and stops synthetic checks, and summarizes their results."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Literal
@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract
 from registry.formats.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
@@ -32,6 +33,7 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
+from registry.services.live import checked_versions
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict
@@ -57,14 +59,23 @@ class CheckTarget:
     day_percent: float | None = None
     month_percent: float | None = None
     """The share of runs that passed, in the last 24 hours and 30 days. None if there were none."""
+    is_retired: bool = False
 
     @property
     def is_running(self) -> bool:
-        return self.check is not None and self.check.due_at is not None
+        return self.check is not None and self.check.due_at is not None and not self.is_retired
+
+    @property
+    def is_paused(self) -> bool:
+        return self.check is not None and self.is_running and self.check.is_paused
+
+    @property
+    def has_run_lately(self) -> bool:
+        return self.check is not None and self.is_running and self.check.has_run_lately(timezone.now())
 
     @property
     def outcome(self) -> Literal["passed", "failed", "not_checked"]:
-        if self.check is None or not self.check.outcome:
+        if self.check is None or not self.check.outcome or self.is_retired:
             return "not_checked"
         return "failed" if self.check.outcome == SyntheticCheck.Outcome.FAILED else "passed"
 
@@ -90,23 +101,22 @@ def start(
             "secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores."
         )
     validator.raise_if_invalid()
+    served_record = checked_versions.load_records(locked_integration)[environment]
+    target_hash = checked_versions.hash_target(served_record, contract, environment.slug)
+    # A check of a contract that is approved, but not served yet, starts paused.
+    record = served_record if target_hash else locked_integration.in_force.record
     try:
-        build_synthetic_request(
-            locked_integration.in_force.record,
-            contract,
-            environment.slug,
-            path,
-            load_amqp_brokers().get(environment.pk, ()),
-        )
+        build_synthetic_request(record, contract, environment.slug, path, load_amqp_brokers().get(environment.pk, ()))
     except CannotCheck as error:
         validator.add_error("path", str(error)[:1].lower() + str(error)[1:].rstrip("."), "Then start the check again.")
         validator.raise_if_invalid()
     now = timezone.now()
     guards.refuse_typed({"path": path, "secret": secret})
-    defaults = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now}
+    defaults = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now, "stale_at": now}
     check, _ = SyntheticCheck.objects.update_or_create(
         integration=locked_integration, environment=environment, contract=contract, defaults=defaults
     )
+    checked_versions.follow(check, target_hash)
     record_event("check.started", check, {"path": path, "secret": secret}, by=by)
     return check
 
@@ -121,53 +131,81 @@ def stop(check: SyntheticCheck, *, by: Person) -> None:
         return
     locked_check.due_at = None
     locked_check.outcome = ""
-    locked_check.save(update_fields=("due_at", "outcome"))
+    locked_check.is_paused = False
+    locked_check.save(update_fields=("due_at", "outcome", "is_paused"))
     SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(
         ended_at=timezone.now()
     )
     record_event("check.stopped", locked_check, {}, by=by)
 
 
-def list_targets(integration: Integration, record: DesignRecord) -> list[CheckTarget]:
-    """Return each contract in each of its environments, with the results of its check."""
-    environments = {environment.slug: environment for environment in Environment.objects.all()}
-    checks = {
-        (check.environment.slug, check.contract): check
-        for check in SyntheticCheck.objects.filter(integration=integration).select_related("environment", "started_by")
-    }
-    pass_rates = _load_pass_rates([check.pk for check in checks.values()])
-    brokers = load_amqp_brokers() if any(contract.protocol == "amqp" for contract in record.contracts) else {}
-    # Show names instead of addresses, which not every reader may see.
-    brokers = {
-        key: tuple((name, f"broker:{name}") for name, _ in environment_brokers)
-        for key, environment_brokers in brokers.items()
-    }
-    targets = []
-    for contract in record.contracts:
-        for slug in list_environments(contract, list(environments)):
-            environment = environments[slug]
-            name = contract.name or ""
-            check = checks.get((slug, name))
-            path = check.path if check else find_default_path(contract)
-            request = None
-            reason = ""
-            try:
-                request = build_synthetic_request(record, name, slug, path, brokers.get(environment.pk, ()))
-            except CannotCheck as error:
-                reason = str(error)
-            day, month = pass_rates.get(check.pk if check else 0, (None, None))
-            targets.append(
-                CheckTarget(environment, name, contract.protocol or "rest", path, request, reason, check, day, month)
-            )
-    return targets
+def list_targets(integration: Integration) -> list[CheckTarget]:
+    """Return each served or approved contract in each of its environments, and every other check that is started."""
+    return [target for target, is_listed in _iter_targets(integration) if is_listed]
 
 
 def find(integration: Integration, environment: str, contract: str) -> CheckTarget | None:
-    """Return one contract of the version in force, in one environment."""
-    targets = list_targets(integration, integration.in_force.record) if integration.in_force else []
-    return next(
-        (target for target in targets if (target.environment.slug, target.contract) == (environment, contract)), None
-    )
+    """Also finds the stopped check of a contract that is gone."""
+    for target, _ in _iter_targets(integration):
+        if (target.environment.slug, target.contract) == (environment, contract):
+            return target
+    return None
+
+
+def _iter_targets(integration: Integration) -> Iterator[tuple[CheckTarget, bool]]:
+    if integration.in_force is None:
+        return
+    records = checked_versions.load_records(integration)
+    contracts = _index_contracts(integration.in_force.record, records)
+    checks = {
+        (check.environment, check.contract): check
+        for check in SyntheticCheck.objects.filter(integration=integration).select_related("environment", "started_by")
+    }
+    pass_rates = _load_pass_rates([check.pk for check in checks.values()])
+    brokers = load_amqp_brokers() if any(contract.protocol == "amqp" for contract in contracts.values()) else {}
+    is_retired = integration.state == Integration.State.RETIRED
+    for environment, name in dict.fromkeys([*contracts, *checks]):
+        contract = contracts.get((environment, name))
+        check = checks.get((environment, name))
+        path = check.path if check else find_default_path(contracts[environment, name])
+        request, reason = _describe_request(
+            records[environment], name, environment, path, brokers.get(environment.pk, ())
+        )
+        day, month = pass_rates.get(check.pk if check else 0, (None, None))
+        protocol = contract.protocol if contract else None
+        target = CheckTarget(
+            environment, name, protocol or "rest", path, request, reason, check, day, month, is_retired
+        )
+        yield target, contract is not None or target.is_running
+
+
+def _index_contracts(
+    approved: DesignRecord, records: dict[Environment, DesignRecord]
+) -> dict[tuple[Environment, str], Contract]:
+    """Return the contracts that can have a check. A served one takes the place of the approved one."""
+    environments = {environment.slug: environment for environment in records}
+    sources = [(approved, list(environments))]
+    sources += [(record, [environment.slug]) for environment, record in records.items()]
+    contracts = {}
+    for record, slugs in sources:
+        for contract in record.contracts:
+            for slug in list_environments(contract, slugs):
+                contracts[environments[slug], contract.name or ""] = contract
+    return contracts
+
+
+def _describe_request(
+    record: DesignRecord, name: str, environment: Environment, path: str, brokers: Brokers
+) -> tuple[SyntheticRequest | None, str]:
+    """Return the request to show, or why there is none."""
+    if not checked_versions.hash_target(record, name, environment.slug):
+        return None, f"{environment.name} doesn't serve {name}."
+    # Show names instead of addresses, which not every reader may see.
+    named_brokers = tuple((slug, f"broker:{slug}") for slug, _ in brokers)
+    try:
+        return build_synthetic_request(record, name, environment.slug, path, named_brokers), ""
+    except CannotCheck as error:
+        return None, str(error)
 
 
 def load_amqp_brokers() -> dict[int, Brokers]:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from django.conf import settings
 from django.db import connection, transaction
+from django.db.models import OuterRef
 from django.utils import timezone
 
 from registry.formats.monitoring.synthetic_requests import (
@@ -19,9 +20,11 @@ from registry.formats.monitoring.synthetic_requests import (
     compute_next_run,
     get_trigger,
 )
-from registry.models import Revision, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
+from registry.models import Integration, Revision, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
+from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
+from registry.services.live import checked_versions
 from registry.services.monitoring import synthetic_checks
 
 BATCH = 100
@@ -45,6 +48,7 @@ class RunPlan:
     """What a check does, and when. `problem` says why it has no request."""
 
     trigger: str
+    target_hash: str
     request: SyntheticRequest | None
     problem: str = ""
 
@@ -55,6 +59,7 @@ def run_due() -> int:
     deadline = time.monotonic() + MAX_RUN_S
     with ThreadPoolExecutor(THREADS) as pool:
         while time.monotonic() < deadline and (claimed := _claim()):
+            claimed = [(check, plan) for check, plan in claimed if not check.is_paused]
             # A provider that hangs keeps a thread, so those that failed last time wait for one.
             claimed.sort(key=lambda entry: entry[0].outcome == SyntheticCheck.Outcome.FAILED)
             checks_by_run = {pool.submit(_run_with_retry, check, plan): check for check, plan in claimed}
@@ -76,20 +81,29 @@ def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
     now = timezone.now()
     with transaction.atomic():
         due = SyntheticCheck.objects.due(now).select_for_update(skip_locked=True, of=("self",)).order_by("due_at")
-        due_checks = due.select_related("integration__in_force", "environment").defer("integration__in_force__document")
-        checks = list(due_checks[:BATCH])
+        revision = checked_versions.select_revision(
+            OuterRef("integration"), OuterRef("environment"), "integration__in_force"
+        )
+        checks = list(due.select_related("integration", "environment").annotate(checked_id=revision)[:BATCH])
+        revisions = Revision.objects.filter(pk__in={check.checked_id for check in checks})
+        hashes = dict(revisions.values_list("pk", "content_hash"))
         brokers = synthetic_checks.load_amqp_brokers() if checks else {}
-        claimed = [(check, _get_plan(check, brokers.get(check.environment_id, ()))) for check in checks]
-        for check, plan in claimed:
+        claimed: list[tuple[SyntheticCheck, RunPlan]] = []
+        for check in checks:
+            plan = _build_plan(
+                check.checked_id,
+                hashes[check.checked_id],
+                check.environment.slug,
+                check.contract,
+                check.path,
+                brokers.get(check.environment_id, ()),
+            )
+            # Releases up to 0.8.0 didn't keep their checks on the served version.
+            checked_versions.follow(check, plan.target_hash)
             check.due_at = compute_next_run(plan.trigger, now, check.pk * GOLDEN_RATIO % 1)
+            claimed.append((check, plan))
         SyntheticCheck.objects.bulk_update(checks, ("due_at",))
     return claimed
-
-
-def _get_plan(check: SyntheticCheck, brokers: Brokers) -> RunPlan:
-    revision = check.integration.in_force
-    assert revision is not None
-    return _build_plan(revision.pk, revision.content_hash, check.environment.slug, check.contract, check.path, brokers)
 
 
 @lru_cache(maxsize=10_000)
@@ -98,10 +112,11 @@ def _build_plan(
 ) -> RunPlan:
     record = Revision.objects.get(pk=revision).record
     trigger = get_trigger(record, environment)
+    target_hash = checked_versions.hash_target(record, contract, environment)
     try:
-        return RunPlan(trigger, build_synthetic_request(record, contract, environment, path, brokers))
+        return RunPlan(trigger, target_hash, build_synthetic_request(record, contract, environment, path, brokers))
     except CannotCheck as error:
-        return RunPlan(trigger, None, str(error))
+        return RunPlan(trigger, target_hash, None, str(error))
 
 
 def _run_with_retry(check: SyntheticCheck, plan: RunPlan) -> Result:
@@ -124,8 +139,10 @@ def _run_with_retry(check: SyntheticCheck, plan: RunPlan) -> Result:
 def _store(check: SyntheticCheck, result: Result) -> None:
     """Store a result. The first failure starts an outage, and the next success ends it."""
     now = timezone.now()
+    # A release locks the audit log before the check. Waiting for its integration first avoids a deadlock.
+    Integration.objects.select_for_update(no_key=True).filter(pk=check.integration_id).values("pk").first()
     locked_check = SyntheticCheck.objects.running().select_for_update(of=("self",)).filter(pk=check.pk).first()
-    if locked_check is None:
+    if locked_check is None or locked_check.target_hash != check.target_hash:
         return
     before = locked_check.outcome
     has_failed = bool(result.problem)
@@ -133,7 +150,8 @@ def _store(check: SyntheticCheck, result: Result) -> None:
     locked_check.detail = result.problem[:500]
     locked_check.duration_ms = result.duration_ms
     locked_check.checked_at = now
-    locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at"))
+    locked_check.stale_at = (locked_check.due_at or now) + MAX_DELAY
+    locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at", "stale_at"))
     hour = now.replace(minute=0, second=0, microsecond=0)
     with connection.cursor() as cursor:
         cursor.execute(_COUNT, [locked_check.pk, hour, int(not has_failed), int(has_failed)])

@@ -11,6 +11,7 @@ from registry.models import Override, PendingPromotion, Person, Release, Release
 from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import compared_contracts, outbox
 from registry.services.audit import events
+from registry.services.live import checked_versions
 from registry.services.live.plans import endings
 from registry.services.live.plans.obstacles import RELEASE_TO_ALL
 from registry.services.live.plans.plan import Ending, Plan, require_as_seen
@@ -70,6 +71,7 @@ def apply_plans(plans: Sequence[Plan], *, by: Person) -> list[Release]:
         if plan.step.action != Action.APPROVE and release.revision != plan.before.revision:
             PendingPromotion.objects.filter(revision=release.revision, environment=plan.environment).delete()
         releases.append(release)
+    checked_versions.update_checks(releases[0].integration_id)
     compared_contracts.mark(releases[0].integration)
     outbox.put("release.published", *map(_build_hint, releases))
     return releases

@@ -131,9 +131,7 @@ def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     kinds = Event.objects.filter(kind__startswith="check.").order_by("id").values_list("kind", flat=True)
     assert list(kinds) == ["check.started", "check.failed", "check.recovered"]
     assert approved.in_force is not None
-    summary = next(
-        candidate for candidate in synthetic_checks.list_targets(approved, approved.in_force.record) if candidate.check
-    )
+    summary = next(candidate for candidate in synthetic_checks.list_targets(approved) if candidate.check)
     assert (summary.day_percent, summary.month_percent) == (50, 50)
 
 
