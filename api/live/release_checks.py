@@ -22,6 +22,11 @@ PARAMETERS = (
         "and an override that the version makes permanent fails none.",
         ("true", "false"),
     ),
+    query_parameter(
+        "require_results",
+        "With true, a scenario, a pact or a started synthetic check without a current result fails a check.",
+        ("true", "false"),
+    ),
 )
 
 
@@ -93,7 +98,9 @@ class CanRelease(Endpoint):
         revision = get_version(owner, params["version"]).revision if params["version"] else owner.current
         assert revision is not None
         plan = release_checks.plan_publishing(owner, revision, target_environment)
-        checks = release_checks.check_plan(plan, is_strict=params["strict"] == "true")
+        checks = release_checks.check_plan(
+            plan, is_strict=params["strict"] == "true", requires_results=params["require_results"] == "true"
+        )
         plan_warnings = [str(note) for note in list_notes(plan) if note.is_warning]
         return ReleaseChecks(
             can_release=release_checks.is_possible(checks),

@@ -15,9 +15,9 @@ from api.openapi_decorators import describe, query_parameter
 from api.permissions import IsPersonOrReportingService
 from api.problems import ApiError
 from api.shapes import Shape, Text
-from registry import models
 from registry.access import permissions
 from registry.models import Integration, Person, System, Version
+from registry.services.live import standing_results
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import NotAllowed
@@ -53,7 +53,7 @@ class ScenarioResult(Shape):
     scenario: str
     """The title of the scenario."""
     outcome: Literal["passed", "failed", "not_checked"]
-    """The last result. `not_checked` means that none was reported for this text within 90 days."""
+    """The last result. `not_checked` means none, or a pass that is over 90 days old or about an earlier design."""
     detail: str
     """What happened."""
     url: str
@@ -62,6 +62,8 @@ class ScenarioResult(Shape):
     """The username of the person, or the slug of the system, that reported the result."""
     reported_at: datetime | None
     """When it was reported."""
+    tested_at: datetime | None
+    """The date that the Pact broker gave, or else when it was reported."""
 
 
 class ScenarioResults(Shape):
@@ -131,15 +133,19 @@ def _get_version(owner: Integration, name: str) -> Version:
 
 
 def _serialize_results(version: Version) -> ScenarioResults:
-    last_results = scenario_results.load_last_results(version)
-    scenarios = [_serialize_result(title, last_results.get(title)) for title in scenario_results.list_titles(version)]
+    standing = standing_results.load_version_standing(version)
+    titles = standing_results.list_titles(version.record, standing)
+    scenarios = [_serialize_result(title, standing.get(title)) for title in titles]
     return ScenarioResults(version=version.number, scenarios=scenarios)
 
 
-def _serialize_result(title: str, last: models.ScenarioResult | None) -> ScenarioResult:
-    if last is None:
+def _serialize_result(title: str, standing: standing_results.Standing | None) -> ScenarioResult:
+    if standing is None or not standing.is_current:
         return ScenarioResult(
-            scenario=title, outcome="not_checked", detail="", url="", reported_by=None, reported_at=None
+            scenario=title, outcome="not_checked", detail="", url="", reported_by=None, reported_at=None, tested_at=None
         )
+    last = standing.result
     system_slug = last.system.slug if last.system else None
-    return ScenarioResult.from_attributes(last, reported_by=last.person.username if last.person else system_slug)
+    return ScenarioResult.from_attributes(
+        last, tested_at=standing.tested_at, reported_by=last.person.username if last.person else system_slug
+    )

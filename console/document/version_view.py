@@ -24,7 +24,7 @@ from registry.formats.exporters.pact import build_pacts
 from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
-from registry.services.monitoring import scenario_results
+from registry.services.live import standing_results
 from registry.services.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate
 
@@ -239,7 +239,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def scenario_results(self) -> dict[str, Any] | None:
-        results = scenario_results.load_last_results(self.version)
+        results = standing_results.load_version_standing(self.version)
         return None if self.is_draft and not results else results
 
     @property

@@ -85,6 +85,7 @@ FULL = [
     ("redrives", {}, "", 10),
     ("connections", {}, "", 10),
     ("alerts-set-up", {}, "", 20),
+    ("report-results", {"slug": "orders-to-payments"}, "", 15),
     ("integration-alerts", {"slug": "orders-to-payments"}, "", 20),
     ("integration-dead-letters", {"slug": "orders-to-payments"}, "", 15),
     ("account", {}, "", 20),

@@ -77,7 +77,7 @@ def _draw_row(
                 question = drawing.node.block.ask(row, column.name, question, drawing.view.names)
         cells.append((classes, column.label, draw_value(row[column.name], question)))
     if _has_results(drawing):
-        context = {"title": row.stored.title, "result": (drawing.view.scenario_results or {}).get(row.stored.title)}
+        context = {"title": row.stored.title, "standing": (drawing.view.scenario_results or {}).get(row.stored.title)}
         cells.append(
             ("", "Last result", "" if is_new else render_to_string("components/scenario_result.html", context))
         )

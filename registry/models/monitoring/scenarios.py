@@ -16,10 +16,6 @@ RETENTION = timedelta(days=90)
 
 
 class ScenarioResultQuerySet(models.QuerySet["ScenarioResult"]):
-    def of_version(self, version: Version) -> Self:
-        """Select the results for exactly this text. Those of a draft remain with its older text when it is edited."""
-        return self.filter(revision=version.revision, content_hash=version.content_hash)
-
     def outdated(self, at: datetime) -> Self:
         """Select results that are old enough to be deleted."""
         return self.filter(reported_at__lt=at - RETENTION)
@@ -47,6 +43,14 @@ class ScenarioResult(models.Model):
     person = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
     """The user who reported the result, unless a system did."""
     reported_at = models.DateTimeField()
+    verified_at = models.DateTimeField(null=True)
+    """The Pact broker's date. Null if the result is not from a broker."""
+    tested_hash = models.CharField(max_length=64, blank=True, default="", db_default="")
+    """The hash of the scenario, the contracts and the events that were tested."""
+    removed_in = models.PositiveIntegerField(null=True)
+    """The `number` of the first approved version that lacks the scenario."""
+    is_withdrawn = models.BooleanField(default=False, db_default=False)
+    """Whether an unverified pact has replaced the one that passed. The row stays, so that no older result returns."""
 
     objects = ScenarioResultQuerySet.as_manager()
 
@@ -63,3 +67,11 @@ class ScenarioResult(models.Model):
             ),
         )
         indexes = (models.Index(fields=("reported_at",), name="scenario_result_by_time"),)
+
+    @property
+    def has_failed(self) -> bool:
+        return self.outcome == self.Outcome.FAILED
+
+    def is_of(self, version: Version) -> bool:
+        """Whether it was reported for exactly this text."""
+        return (self.revision_id, self.content_hash) == (version.revision.pk, version.content_hash)

@@ -29,9 +29,8 @@ from registry.models.monitoring import measurements
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
-from registry.models.review.versions import Version
 from registry.services import alerting_tokens
-from registry.services.live import board, pact_status, releases
+from registry.services.live import board, pact_status, releases, standing_results
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.plan import Plan, build_overlay
@@ -67,7 +66,7 @@ def plan_publishing(integration: Integration, revision: Revision, environment: E
     return load_plan(integration, Step(action=Action.PUBLISH, environment=environment, revision=revision))
 
 
-def check_plan(plan: Plan, *, is_strict: bool = False) -> list[Check]:
+def check_plan(plan: Plan, *, is_strict: bool = False, requires_results: bool = False) -> list[Check]:
     """Check whether a version can be released. Programs have to ask for the strict checks, which came later."""
     integration, revision, environment = plan.state.integration, plan.revision, plan.environment
     assert revision is not None
@@ -94,11 +93,11 @@ def check_plan(plan: Plan, *, is_strict: bool = False) -> list[Check]:
     health = Health.load(integration, environment, counts_idle_breakers=True)
     return [
         *checks,
-        _check_tests(integration, revision),
+        _check_tests(integration, revision, requires_results=requires_results),
         _check_circuit_breakers(health, plan),
         *_check_observed_errors(health, revision, environment),
         _check_alerts(integration, environment),
-        _check_synthetic_checks(integration, environment),
+        _check_synthetic_checks(integration, environment, requires_results=requires_results),
         _check_dead_letters(integration, environment),
         _check_override(plan, is_strict=is_strict),
         *([_check_rollbacks(plan), _check_contracts(plan)] if is_strict else []),
@@ -162,15 +161,21 @@ def _check_instances(integration: Integration, revision: Revision, source: Envir
     return Check("instances", "passed", text)
 
 
-def _check_tests(integration: Integration, revision: Revision) -> Check:
+def _check_tests(integration: Integration, revision: Revision, *, requires_results: bool) -> Check:
     """Check the results of the version's scenarios and Pact files that CI reported."""
-    results = ScenarioResult.objects.of_version(Version(revision.version, revision))
-    outcomes = dict(results.values_list("scenario", "outcome"))
+    standing = standing_results.load_standing([revision])[revision.pk]
+    outcomes = {title: entry.outcome for title, entry in standing.items() if entry.is_current}
     failed_titles = sorted(title for title, outcome in outcomes.items() if outcome == ScenarioResult.Outcome.FAILED)
     if failed_titles:
         text = f"Failed tests of {revision.version}: {', '.join(failed_titles)}."
         return Check("tests", "failed", text, "Fix the service, or change the design record.")
+    missing_titles = [title for title in standing_results.list_titles(revision.record) if title not in outcomes]
+    if requires_results and missing_titles:
+        text = f"Tests of {revision.version} without a current result: {', '.join(missing_titles)}."
+        return Check("tests", "failed", text, "Run them, and report their results.")
     if doubt := pact_status.explain_doubt(integration, revision, outcomes):
+        if requires_results:
+            return Check("tests", "failed", doubt, "Try again once the broker can be read.")
         return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
         return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")
@@ -252,13 +257,19 @@ def _check_alerts(integration: Integration, environment: Environment) -> Check:
     return Check("alerts", "passed", f"No alerts are firing in {environment.name}.")
 
 
-def _check_synthetic_checks(integration: Integration, environment: Environment) -> Check:
+def _check_synthetic_checks(integration: Integration, environment: Environment, *, requires_results: bool) -> Check:
     running = SyntheticCheck.objects.running().filter(integration=integration, environment=environment)
-    outcomes = dict(running.exclude(outcome="").values_list("contract", "outcome"))
+    outcomes = {check.contract: check.outcome for check in running if check.outcome}
     failed_contracts = [contract for contract, outcome in outcomes.items() if outcome == SyntheticCheck.Outcome.FAILED]
     if failed_contracts:
         text = f"Failing checks in {environment.name}: {', '.join(sorted(failed_contracts))}."
         return Check("synthetic_checks", "failed", text, "See why on the integration's overview.")
+    late_contracts = sorted(check.contract for check in running if not check.has_run_lately(timezone.now()))
+    if late_contracts and (outcomes or requires_results):
+        text = f"Checks in {environment.name} that have not run lately: {', '.join(late_contracts)}."
+        if requires_results:
+            return Check("synthetic_checks", "failed", text, "Wait for their next run, or see whether the worker runs.")
+        return Check("synthetic_checks", "not_checked", text)
     if not outcomes:
         return Check("synthetic_checks", "not_checked", f"No synthetic checks run in {environment.name}.")
     return Check("synthetic_checks", "passed", f"All synthetic checks in {environment.name} pass.")

@@ -4,6 +4,7 @@ import base64
 import json
 import logging
 import time
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode, urlsplit
@@ -12,10 +13,12 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from registry.formats.exporters.pact import PactFile, build_pacts
-from registry.models import Integration, System, to_version
+from registry.models import Integration, ScenarioResult, System, Version, to_version
+from registry.models.live_periods import is_live
 from registry.outgoing import outgoing_http
 from registry.services.background import back_off
 from registry.services.live import pact_status
+from registry.services.live.standing_results import hash_tests, load_version_standing
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import DomainError
@@ -72,7 +75,9 @@ def read(integration: Integration) -> int:
     """
     assert integration.in_force is not None
     version = to_version(integration.in_force)
-    last_results = scenario_results.load_last_results(version)
+    older_revisions = integration.revisions.filter(is_live("pk")).exclude(pk=version.revision.pk).order_by("number")
+    versions = [*map(to_version, older_revisions), version]
+    hashes = [hash_tests(candidate) for candidate in versions]
     changed_count = 0
     problems: list[str] = []
     for file in build_pacts(version.record):
@@ -81,17 +86,36 @@ def read(integration: Integration) -> int:
         except MissingResultError as error:
             problems.append(str(error))
             continue
-        last_result = last_results.get(file.title)
         provider = System.objects.filter(slug=file.systems[1]).first()
-        if report and provider and (last_result is None or last_result.outcome != report.outcome):
-            scenario_results.report(integration, version, [report], by=provider)
-            changed_count += 1
-        elif report is None and provider and last_result and last_result.outcome == "passed":
-            scenario_results.withdraw(integration, version, file.title, by=provider)
-            changed_count += 1
+        for candidate, own_hashes in zip(versions, hashes, strict=True):
+            # An older version that is still served shares the result if it has the same pact in the same broker.
+            is_same_broker = candidate.record.testing.pact == version.record.testing.pact
+            if provider and is_same_broker and own_hashes.get(file.title) == hashes[-1][file.title]:
+                changed_count += _store(integration, candidate, file.title, report, provider)
     if problems:
         raise PactBrokerError(" ".join(problems))
     return changed_count
+
+
+def _store(integration: Integration, version: Version, title: str, report: Reported | None, provider: System) -> bool:
+    """Return whether the broker's answer changed anything."""
+    standing = load_version_standing(version).get(title)
+    if report is None:
+        if standing is None or standing.outcome != "passed":
+            return False
+        scenario_results.withdraw(integration, version, title, by=provider)
+        return True
+    if standing and not _replaces(report, standing.result):
+        return False
+    scenario_results.report(integration, version, [report], by=provider)
+    return True
+
+
+def _replaces(report: Reported, last_result: ScenarioResult) -> bool:
+    if report.outcome == "passed" and report.verified_at and last_result.verified_at is None:
+        # What CI reported yields only to a newer pass.
+        return report.verified_at > last_result.reported_at
+    return (report.outcome, report.verified_at) != (last_result.outcome, last_result.verified_at)
 
 
 def _fetch_result(slug: str, broker: str, file: PactFile) -> Reported | None:
@@ -117,7 +141,7 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
         query += [("q[][pacticipant]", side), ("q[][latest]", "true")]
         if on_main_branch:
             query.append(("q[][mainBranch]", "true"))
-    query += [("latestby", "cvp"), ("limit", "1")]
+    query += [("latestby", "cvp"), ("limit", "100")]
     url = f"{broker.rstrip('/')}/matrix?{urlencode(query)}"
     headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
     response = _send(broker, url, headers)
@@ -128,7 +152,14 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
         raise MissingResultError(f"It responded 400, as it does if it doesn't know {file.consumer} or {file.provider}.")
     if response.status != 200:
         raise PactBrokerError(f"It responded {response.status}.")
-    return list(json.loads(response.body)["matrix"])
+    # The matrix has the pacts of both directions, newest first.
+    return [row for row in json.loads(response.body)["matrix"] if _is_row_of(row, file)]
+
+
+def _is_row_of(row: Any, file: PactFile) -> bool:
+    """A broker can be set to find names in any case, and then answers with its own spelling."""
+    names = (row["consumer"]["name"].lower(), row["provider"]["name"].lower())
+    return names == (file.consumer.lower(), file.provider.lower())
 
 
 def _send(broker: str, url: str, headers: dict[str, str]) -> outgoing_http.Response:
@@ -171,4 +202,16 @@ def _parse_result(row: Any, file: PactFile) -> Reported | None:
     if not verification:
         return None
     detail = f"The Pact broker has the result of {file.provider} {row['provider']['version']['number']}."
-    return Reported(file.title, "passed" if verification["success"] is True else "failed", detail[:500])
+    return Reported(
+        file.title,
+        "passed" if verification["success"] is True else "failed",
+        detail[:500],
+        verified_at=_parse_date(verification.get("verifiedAt")),
+    )
+
+
+def _parse_date(text: str | None) -> datetime | None:
+    if not text:
+        return None
+    date = datetime.fromisoformat(text)
+    return date if date.tzinfo else date.replace(tzinfo=UTC)

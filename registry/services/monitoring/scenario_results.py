@@ -7,12 +7,16 @@ from datetime import datetime
 from typing import Literal
 
 from django.db import transaction
+from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.formats.exporters import pact
-from registry.models import Integration, Person, ScenarioResult, System, Version
+from registry.models import Integration, LivePeriod, Person, Revision, ScenarioResult, System, Version, to_version
 from registry.services.audit import events
+from registry.services.live import standing_results
+from registry.services.live.standing_results import Standing as Standing
+from registry.services.live.standing_results import hash_tests, load_version_standing
+from registry.services.live.standing_results import load_standing as load_standing
 from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]
@@ -28,6 +32,8 @@ class Reported:
     outcome: Outcome
     detail: str = ""
     url: str = ""
+    verified_at: datetime | None = None
+    """The Pact broker's date."""
 
 
 @transaction.atomic
@@ -36,16 +42,17 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
     permissions.require_result_reporter(by, integration)
     now = timezone.now()
     validator = Validator()
-    titles = set(list_titles(version))
+    hashes = hash_tests(version)
     rows: dict[str, ScenarioResult] = {}
     for index, scenario_report in enumerate(results):
         path = f"results.{index}"
         title = scenario_report.scenario.strip()
-        if title not in titles:
+        if title not in hashes:
             message = f"names {title[:300]!r}, which is not a scenario of version {version}"
             validator.add_error(f"{path}.scenario", message, "Use a title from section 6.3 of that version.")
         elif title in rows:
             validator.add_error(f"{path}.scenario", f"names {title!r} again", "Send one result for each scenario.")
+        verified_at = scenario_report.verified_at
         rows[title] = ScenarioResult(
             revision=version.revision,
             content_hash=version.content_hash,
@@ -56,6 +63,8 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
             system=by if isinstance(by, System) else None,
             person=by if isinstance(by, Person) else None,
             reported_at=now,
+            verified_at=verified_at,
+            tested_hash=_hash_test_at(version, title, verified_at) if verified_at else hashes.get(title, ""),
         )
     validator.raise_if_invalid()
     # Rows are always written in the same order, to avoid deadlocks between two reports.
@@ -63,7 +72,17 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
         [rows[title] for title in sorted(rows)],
         update_conflicts=True,
         unique_fields=("revision", "content_hash", "scenario"),
-        update_fields=("outcome", "detail", "url", "system", "person", "reported_at"),
+        update_fields=(
+            "outcome",
+            "detail",
+            "url",
+            "system",
+            "person",
+            "reported_at",
+            "verified_at",
+            "tested_hash",
+            "is_withdrawn",
+        ),
     )
     event_data = {
         "version": version.number,
@@ -78,32 +97,50 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
 def withdraw(integration: Integration, version: Version, title: str, *, by: System) -> None:
     """Forget the result of a pact that a newer, unverified one has replaced."""
     permissions.require_result_reporter(by, integration)
-    ScenarioResult.objects.of_version(version).filter(scenario=title).delete()
+    if standing := load_version_standing(version).get(title):
+        ScenarioResult.objects.filter(pk=standing.result.pk).update(is_withdrawn=True)
     event_data = {"version": version.number, "content_hash": version.content_hash, "results": {}, "unverified": [title]}
     subject = f"integration/{integration.slug}"
     events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
 
 
 def list_titles(version: Version) -> list[str]:
-    """Return the titles of the version's scenarios, each once, and then those of its Pact files."""
-    record = version.record
-    return list(
-        dict.fromkeys(
-            [*(scenario.title for scenario in record.testing.scenarios if scenario.title), *pact.list_titles(record)]
-        )
-    )
+    """Return the titles of the scenarios and pacts that the version promises to test."""
+    return standing_results.list_titles(version.record)
 
 
-def load_last_results(version: Version) -> dict[str, ScenarioResult]:
-    """Return the last result of each scenario by its title. Scenarios that were not checked are missing."""
-    rows = ScenarioResult.objects.of_version(version).select_related("system", "person")
-    return {row.scenario: row for row in rows}
-
-
+@transaction.atomic
 def prune(*, at: datetime | None = None) -> int:
-    """Delete results that are older than 90 days. Their scenarios then count as not checked."""
-    deleted, _ = ScenarioResult.objects.outdated(at or timezone.now()).delete()
-    return deleted
+    """Delete results that were received over 90 days ago, unless a failure would be lost or would return."""
+    outdated = ScenarioResult.objects.outdated(at or timezone.now())
+    same_test = ScenarioResult.objects.filter(
+        revision__integration=OuterRef("revision__integration"), scenario=OuterRef("scenario")
+    )
+    live_between = LivePeriod.objects.now().filter(
+        integration=OuterRef("revision__integration"),
+        revision__number__gte=OuterRef(OuterRef("revision__number")),
+        revision__number__lt=OuterRef("revision__number"),
+    )
+    later_passes = same_test.filter(
+        ~Exists(live_between),
+        outcome="passed",
+        reported_at__gt=OuterRef("reported_at"),
+        revision__approved_at__isnull=False,
+        revision__number__gte=OuterRef("revision__number"),
+    )
+    failure_count, _ = outdated.filter(Exists(later_passes), outcome="failed").delete()
+    earlier_failures = same_test.filter(outcome="failed", revision__number__lte=OuterRef("revision__number"))
+    pass_count, _ = outdated.filter(~Exists(earlier_failures), outcome="passed").delete()
+    return failure_count + pass_count
+
+
+def _hash_test_at(version: Version, title: str, at: datetime) -> str:
+    """A broker doesn't know the record, so its result is about the version that was approved then, or the first."""
+    approved = Revision.objects.filter(integration=version.revision.integration_id, approved_at__isnull=False).order_by(
+        "number"
+    )
+    revision = approved.filter(approved_at__lte=at).last() or approved.first() or version.revision
+    return hash_tests(to_version(revision)).get(title, revision.content_hash)
 
 
 def _validate_detail(validator: Validator, path: str, text: str) -> str:

@@ -31,7 +31,7 @@ from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.authoring import descriptions, review_dates, revisions, verdicts
 from registry.services.authoring.revisions import format_subject
-from registry.services.live import promotions
+from registry.services.live import checked_versions, promotions, standing_results
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
@@ -335,6 +335,9 @@ def _approve(
     integration.save(update_fields=("in_force", "state", "updated_at"))
     review_dates.update_due_date(integration)
     new_releases = forecast.apply(revision, by=by, at=at)
+    if not new_releases:
+        checked_versions.update_checks(integration.pk)
+    standing_results.end_removed(revision)
     promotions.request(revision)
     traffic.keep_with_review(review)
     return {

@@ -47,7 +47,7 @@ def test_service_token_reports_results_that_any_user_reads(
     response = client_for(mallory).get(ADDRESS)
     assert response.json()["version"] == "1.0"
     unchecked, failed = response.json()["scenarios"]
-    assert failed.pop("reported_at") is not None
+    assert failed.pop("tested_at") == failed.pop("reported_at") is not None
     assert failed == {**scenario_result, "reported_by": "order-service"}
     assert unchecked == {
         "scenario": PAID,
@@ -56,6 +56,7 @@ def test_service_token_reports_results_that_any_user_reads(
         "url": "",
         "reported_by": None,
         "reported_at": None,
+        "tested_at": None,
     }
 
 

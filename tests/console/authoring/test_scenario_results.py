@@ -45,5 +45,5 @@ def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     assert "<a" not in paid and 'href="https://ci.example.com/run?a=1&amp;b=2"' in failed
     assert "<script>" not in failed and "&lt;script&gt;alert(1)" in failed
     revisions.start_draft(approved, by=ann)
-    assert list_result_html(client, ann) == []
+    assert strip_tags(list_result_html(client, ann)[1]).startswith("Failed")
     assert strip_tags(list_result_html(client, ann, "?revision=1.0")[0]).startswith("Passed")

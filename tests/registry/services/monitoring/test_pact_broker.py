@@ -11,7 +11,8 @@ from django.urls import reverse
 from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
 from registry.services.live import pact_status, release_checks
-from registry.services.monitoring import pact_broker, scenario_results
+from registry.services.live.standing_results import load_version_standing
+from registry.services.monitoring import pact_broker
 from tests import background, landscape
 from tests.console.browsing import sign_in, text
 
@@ -28,7 +29,11 @@ def design_document() -> dict[str, Any]:
 
 def build_matrix_row(*, success: bool | None) -> dict[str, Any]:
     verified = None if success is None else {"success": success, "verifiedAt": "2026-03-01T10:00:00+00:00"}
-    return {"provider": {"name": "payment-service", "version": {"number": "4.5.6"}}, "verificationResult": verified}
+    return {
+        "consumer": {"name": "order-service"},
+        "provider": {"name": "payment-service", "version": {"number": "4.5.6"}},
+        "verificationResult": verified,
+    }
 
 
 def stub_broker(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[str]:
@@ -44,7 +49,7 @@ def stub_broker(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list
 
 def get_outcome(integration: Integration) -> str | None:
     assert integration.in_force is not None
-    last_result = scenario_results.load_last_results(to_version(integration.in_force)).get(TITLE)
+    last_result = load_version_standing(to_version(integration.in_force)).get(TITLE)
     return last_result.outcome if last_result else None
 
 
@@ -71,7 +76,7 @@ def test_the_main_branches_of_both_sides_are_compared(approved: Integration, mon
     background.read_pact_brokers()
     assert [unquote(request) for request in requests] == [
         "GET https://pact.example.com/matrix?q[][pacticipant]=order-service&q[][latest]=true&q[][mainBranch]=true"
-        "&q[][pacticipant]=payment-service&q[][latest]=true&q[][mainBranch]=true&latestby=cvp&limit=1"
+        "&q[][pacticipant]=payment-service&q[][latest]=true&q[][mainBranch]=true&latestby=cvp&limit=100"
     ]
 
 
@@ -85,7 +90,9 @@ def test_the_main_branches_of_both_sides_are_compared(approved: Integration, mon
 def test_the_latest_versions_only_count_if_they_have_no_branch(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, branch: str | None, expected: str | None, problem: str
 ) -> None:
-    latest = build_matrix_row(success=True) | {"consumer": {"version": {"number": "1", "branch": branch}}}
+    latest = build_matrix_row(success=True) | {
+        "consumer": {"name": "order-service", "version": {"number": "1", "branch": branch}}
+    }
 
     def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Response:
         return outgoing_http.Response(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())

@@ -9,6 +9,7 @@ from django.utils import timezone
 from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, to_version
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
+from registry.services.live.standing_results import load_version_standing
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import Invalid, NotAllowed
@@ -28,8 +29,7 @@ def report(revision: Revision, *results: Reported, by: Any) -> None:
 
 def get_outcomes(revision: Revision) -> dict[str, str]:
     return {
-        title: scenario_result.outcome
-        for title, scenario_result in scenario_results.load_last_results(to_version(revision)).items()
+        title: scenario_result.outcome for title, scenario_result in load_version_standing(to_version(revision)).items()
     }
 
 
@@ -38,7 +38,7 @@ def test_last_result_per_scenario_is_stored_with_an_event_per_report(
 ) -> None:
     assert get_outcomes(draft) == {}
     report(draft, Reported(PAID, "passed"), Reported(FAILS, "failed", " It\nstayed closed ", "https://ci/7#L1"), by=ann)
-    stored = scenario_results.load_last_results(to_version(draft))[FAILS]
+    stored = load_version_standing(to_version(draft))[FAILS].result
     assert (stored.detail, stored.url, stored.person, stored.system) == (
         "It stayed closed",
         "https://ci/7#L1",
@@ -50,7 +50,7 @@ def test_last_result_per_scenario_is_stored_with_an_event_per_report(
     assert event.details["results"] == {PAID: "passed", FAILS: "failed"}
     report(draft, Reported(FAILS, "passed"), by=catalog.systems["order-service"])
     assert get_outcomes(draft) == {PAID: "passed", FAILS: "passed"}
-    stored = scenario_results.load_last_results(to_version(draft))[FAILS]
+    stored = load_version_standing(to_version(draft))[FAILS].result
     assert (stored.detail, stored.url, stored.person, stored.system) == ("", "", None, catalog.systems["order-service"])
     event = Event.objects.filter(kind="scenario.reported").latest("id")
     assert (event.actor, event.actor_name) == (None, "Order Service")
@@ -92,11 +92,11 @@ def test_only_commenters_and_party_systems_can_report(
 
 
 @pytest.mark.slow
-def test_results_survive_the_approval_and_stay_with_their_version(approved: Integration, ann: Person) -> None:
+def test_results_carry_forward_but_not_backward(approved: Integration, ann: Person) -> None:
     assert approved.in_force
     report(approved.in_force, Reported(PAID, "passed"), by=ann)
     draft = revisions.start_draft(approved, by=ann)
-    assert get_outcomes(draft) == {}
+    assert get_outcomes(draft) == {PAID: "passed"}
     report(draft, Reported(PAID, "failed"), by=ann)
     assert (get_outcomes(draft), get_outcomes(approved.in_force)) == ({PAID: "failed"}, {PAID: "passed"})
 
@@ -110,14 +110,14 @@ def test_result_for_a_reviewed_text_counts_after_approval(
     integration = Integration.objects.get()
     version = find_version(integration, "1.0")
     assert version
-    assert scenario_results.load_last_results(version).keys() == {PAID}
+    assert load_version_standing(version).keys() == {PAID}
 
 
-def test_an_edited_draft_is_not_checked(draft: Revision, ann: Person) -> None:
+def test_a_pass_outlasts_an_edit_of_the_purpose(draft: Revision, ann: Person) -> None:
     report(draft, Reported(PAID, "passed"), by=ann)
     document = draft.document | {"overview": draft.document["overview"] | {"purpose": "Another one."}}
     edited = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    assert get_outcomes(edited) == {}
+    assert get_outcomes(edited) == {PAID: "passed"}
 
 
 def test_old_results_are_deleted(draft: Revision, ann: Person) -> None:

@@ -1,0 +1,39 @@
+"""The test results of a served version, and the commands with which CI reports them."""
+
+import shlex
+
+from django.conf import settings
+from django.http import HttpResponse
+from django.shortcuts import render
+from django.views.decorators.http import require_safe
+
+from console.charts.history_charts import choose_environment
+from console.current_user import get_user
+from console.integration import subject
+from console.requests import PageRequest
+from registry.models import Environment, to_version
+from registry.services.live import pact_status, releases, standing_results
+
+
+@require_safe
+def show_results(request: PageRequest, slug: str) -> HttpResponse:
+    integration = subject.find(slug)
+    environment = choose_environment(request, list(Environment.objects.all()))
+    release = releases.get_in_force(integration, environment) if environment else None
+    revision = release.revision if release else integration.in_force or integration.current
+    assert revision is not None
+    standing = standing_results.load_version_standing(to_version(revision))
+    titles = standing_results.list_titles(revision.record, standing)
+    open_titles = [title for title in titles if title not in standing or standing[title].outcome != "passed"]
+    command = ["python", "-m", "integration_registry", "report", slug, "--url", settings.PUBLIC_URL]
+    if revision.pk != integration.in_force_id:
+        command += ["--version", revision.version]
+    context = subject.build_head_context(integration, by=get_user(request), tab="monitoring") | {
+        "tested_version": revision.version,
+        "served_in": environment if release else None,
+        "rows": [(title, standing.get(title)) for title in titles],
+        "pact_problem": pact_status.find_problem(integration),
+        "command": shlex.join(command),
+        "example_title": shlex.quote(next(iter(open_titles or titles), "")),
+    }
+    return render(request, "console/monitoring/report_results.html", context)
