@@ -47,7 +47,8 @@ def _load_designed_kinds(broker: Broker) -> dict[str, str]:
     if not (broker.is_active and broker.environment.is_production):
         return {}
     kinds: dict[str, str] = {}
-    topics = IndexedTopic.objects.in_force().filter(broker=broker.slug).exclude(name="")
+    topics = IndexedTopic.objects.in_force() | IndexedTopic.objects.live(broker.environment.slug)
+    topics = topics.filter(broker=broker.slug).exclude(name="")
     for name, kind, dead_letter in topics.values_list("name", "kind", "dead_letter"):
         kinds[name] = kind
         if dead_letter:

@@ -2,7 +2,7 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -151,6 +151,39 @@ def load_around(release: Release) -> tuple[Calls | None, Calls | None]:
     before = load_calls(release.integration_id, start, at, step)
     after = load_calls(release.integration_id, at, end, step)
     return before.get(release.environment_id), after.get(release.environment_id)
+
+
+@dataclass(frozen=True, slots=True)
+class Achievement:
+    """What service levels are compared with."""
+
+    source: str
+    sampled_at: datetime
+    month_calls: int
+    month_failed: int
+    is_uncertain: bool
+    last_day: Calls | None
+
+
+def load_achievements(integration_ids: Iterable[int], environment: Environment) -> dict[int, Achievement]:
+    """Return the failures of 30 days and the durations of about one, by the ID of the integration. One query."""
+    points = HealthPoint.objects.filter(integration__in=integration_ids, environment=environment, calls__isnull=False)
+    points = points.filter(step_seconds=PERIODS["day"].step_seconds).distinct("integration_id", "source")
+    firsts, lasts = (points.order_by("integration_id", "source", order) for order in ("starts_at", "-starts_at"))
+    points_by_id = defaultdict(list)
+    for point in sorted(firsts.union(lasts), key=lambda point: point.starts_at):
+        vars(point)["slowest_ms"] = None
+        points_by_id[point.integration_id].append(point)
+    achievements = {}
+    for key, own_points in points_by_id.items():
+        last = own_points[-1]
+        if len(own_points) == 1 and last.calls == last.month_calls:
+            own_points.insert(0, _build_zero_before(last))
+        month = last.month_calls or 0, last.month_failed or 0
+        achievements[key] = Achievement(
+            last.source or SDK, last.sampled_at, *month, last.is_uncertain, _subtract(own_points)
+        )
+    return achievements
 
 
 def load_budgets(integration: Integration, allowed_share: Decimal | None) -> dict[int, int | None]:

@@ -14,9 +14,7 @@ from registry.access import permissions
 from registry.models import Integration, LivePeriod, Person, Revision, ScenarioResult, System, Version, to_version
 from registry.services.audit import events
 from registry.services.live import standing_results
-from registry.services.live.standing_results import Standing as Standing
 from registry.services.live.standing_results import hash_tests, load_version_standing
-from registry.services.live.standing_results import load_standing as load_standing
 from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]

@@ -30,6 +30,7 @@ class State(StrEnum):
 class Verdict(NamedTuple):
     state: State
     reason: str = ""
+    is_installation_wide: bool = False
 
 
 LOADED = Verdict(State.LOADED)
@@ -118,7 +119,7 @@ def _check_rule(
 ) -> Verdict:
     prometheus = evidence.servers.prometheus
     if reason := explain_unread("Prometheus", prometheus, now):
-        return Verdict(State.NOT_KNOWN, reason)
+        return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True)
     assert prometheus is not None
     rule_sets = _select_rule_sets(evidence, environment)
     if not rule_sets:
@@ -133,16 +134,22 @@ def _check_rule(
         return Verdict(State.OUTDATED, "The loaded rules don't read the telemetry that has these calls.")
     has_other_source = alert.signal is CUSTOM or (alert.is_about_calls and first.reads_telemetry)
     if not prometheus.scrapes_registry and not has_other_source:
-        return Verdict(State.NOT_LOADED, "Prometheus has the rules, but doesn't scrape the registry.")
+        return Verdict(
+            State.NOT_LOADED, "Prometheus has the rules, but doesn't scrape the registry.", is_installation_wide=True
+        )
     if prometheus.has_alertmanager is False:
-        return Verdict(State.NOT_LOADED, "Prometheus has the rules, but sends its alerts to no Alertmanager.")
+        return Verdict(
+            State.NOT_LOADED,
+            "Prometheus has the rules, but sends its alerts to no Alertmanager.",
+            is_installation_wide=True,
+        )
     return LOADED
 
 
 def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertEvidence, now: datetime) -> Routing:
     alertmanager = evidence.servers.alertmanager
     if reason := explain_unread("Alertmanager", alertmanager, now):
-        return Routing(Verdict(State.NOT_KNOWN, reason))
+        return Routing(Verdict(State.NOT_KNOWN, reason, is_installation_wide=True))
     assert alertmanager is not None
     try:
         routes = find_routes(evidence.routes, labels)

@@ -53,8 +53,8 @@ def _compare(
     dead_letter_report: ObservedTopic | None,
     known_groups: set[str],
 ) -> Iterator[Entry]:
-    actual = _convert(report)
-    dead_letter = _convert(dead_letter_report)
+    actual = to_broker_topic(report)
+    dead_letter = to_broker_topic(dead_letter_report)
     subject = topic.name or ""
     evidence = f"Broker {broker.slug}"
     for difference in differences.compare_topic(topic, actual, dead_letter, known_groups):
@@ -91,7 +91,7 @@ def _compare(
     )
 
 
-def _convert(report: ObservedTopic | None) -> BrokerTopic:
+def to_broker_topic(report: ObservedTopic | None) -> BrokerTopic:
     if report is None:
         return BrokerTopic()
     return BrokerTopic(report.exists, report.partitions, report.retention_ms, report.consumer_groups)

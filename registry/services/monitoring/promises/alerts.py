@@ -1,0 +1,50 @@
+"""Whether the signed alerts would reach their receivers."""
+
+from collections.abc import Iterator
+from datetime import datetime
+from functools import partial
+
+from registry.design.alerts.routes import format_receivers
+from registry.design.quantities.plurals import format_count
+from registry.design.record import DesignRecord
+from registry.services.monitoring.alerting import states
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
+from registry.support.page_paths import build_path
+
+STATES = {
+    states.State.LOADED: State.HOLDS,
+    states.State.OUTDATED: State.FAILS,
+    states.State.NOT_LOADED: State.NOT_SET_UP,
+    states.State.NOT_KNOWN: State.NOT_KNOWN,
+}
+
+
+def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    details = Step("See the alerts", evidence.build_path("integration-alerts"))
+    update = Step("Update the rules", build_path("alerts-set-up") + "#load")
+    steps = {State.HOLDS: details, State.FAILS: update}
+    stated_names = {metric.name for metric in record.monitoring.metrics}
+    promise = partial(Promise, Kind.ALERT, "monitoring.alert_routes", source="Prometheus and Alertmanager")
+    for alert_state in evidence.alerts:
+        alert, verdict, receivers = alert_state.alert, alert_state.verdict, alert_state.signed_receivers
+        if not receivers and alert.metric not in stated_names:
+            continue
+        state, text = STATES[verdict.state], verdict.reason.removesuffix(".")
+        step = steps.get(state, Step("Set up alerts", build_path("alerts-set-up")))
+        if state == State.HOLDS and alert_state.routing.silenced_until:
+            state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
+        elif state == State.HOLDS and not receivers:
+            text = "Not every alert has a route"
+        sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
+        yield promise(
+            sentence,
+            state,
+            text,
+            step,
+            observed_at=alert_state.read_at,
+            is_installation_wide=verdict.is_installation_wide,
+        )
+    if evidence.unsigned_alerts and all(alert_state.rule == states.LOADED for alert_state in evidence.alerts):
+        text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
+        yield promise("Only the signed alerts fire", State.FAILS, text, update, observed_at=evidence.alerts[0].read_at)

@@ -1,0 +1,70 @@
+"""The one answer to whether what was signed is in force."""
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import replace
+from datetime import datetime
+
+from django.utils import timezone
+
+from registry.design.record import DesignRecord
+from registry.models import Person
+from registry.services.monitoring.promises import alerts, service_levels, settings, testing, topics
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Promise, State
+
+CHECKS = (
+    settings.check_settings,
+    service_levels.check_service_levels,
+    alerts.check_alerts,
+    testing.check_synthetic_checks,
+    testing.check_results,
+    topics.check_topics,
+)
+INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
+"""External people can't read all their evidence, so its absence would pass for a gap."""
+PLURALS = {
+    Kind.ALERT: "{} alerts are loaded and routed as signed",
+    Kind.SYNTHETIC_CHECK: "{} synthetic checks pass",
+    Kind.PACT: "{} pacts are verified",
+    Kind.SCENARIO: "{} test scenarios pass",
+    Kind.TOPIC: "{} topics exist as signed",
+    Kind.DEAD_LETTER_QUEUE: "{} dead-letter queues are watched",
+}
+
+
+def check_promises(record: DesignRecord, evidence: Evidence, now: datetime) -> list[Promise]:
+    """Return what the record states, the worst first. It reads neither the database nor the clock."""
+    promises: list[Promise] = []
+    for check in CHECKS:
+        promises += check(record, evidence, now)
+    return sorted(dict.fromkeys(promises), key=lambda promise: list(State).index(promise.state))
+
+
+def list_visible(evidence: Evidence, by: Person) -> list[Promise]:
+    promises = check_promises(evidence.record, evidence, timezone.now())
+    return [promise for promise in promises if not by.is_restricted or promise.kind not in INTERNAL_KINDS]
+
+
+def fold(promises: Iterable[Promise]) -> list[Promise]:
+    """Make one line of the promises of a kind that hold, and one of those with the same gap."""
+    groups = defaultdict(list)
+    for promise in promises:
+        gap = None if promise.state == State.HOLDS else (promise.evidence, promise.step)
+        groups[promise.kind, promise.state, gap].append(promise)
+    return [_combine(group) if len(group) > 1 else group[0] for group in groups.values()]
+
+
+def _combine(group: list[Promise]) -> Promise:
+    first, *others = group
+    if first.kind in PLURALS:
+        sentence = PLURALS[first.kind].format(len(group))
+    else:
+        sentence = ", ".join([first.sentence, *(promise.sentence.lower() for promise in others)])
+    return replace(
+        first,
+        sentence=sentence,
+        evidence=", ".join(dict.fromkeys(promise.evidence for promise in group if promise.evidence)),
+        source=", ".join(dict.fromkeys(promise.source for promise in group)),
+        observed_at=min((promise.observed_at for promise in group if promise.observed_at), default=None),
+    )

@@ -1,0 +1,50 @@
+"""Whether the instances apply the signed timeouts, retries, breakers and limits."""
+
+from collections.abc import Iterator
+from datetime import datetime
+from functools import partial
+
+from registry.delivery.uptake import GRACE_PERIOD
+from registry.design.quantities.plurals import format_count, join_words
+from registry.design.record import DesignRecord
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
+
+PARTS = {"timeouts": "timeouts", "retry": "retries", "circuit_breaker": "breaker", "rate_limit": "limits"}
+
+
+def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    release, counts = evidence.release, evidence.uptake.counts
+    served = release.settings["contracts"].values()
+    names = [name for part, name in PARTS.items() if any(contract.get(part) for contract in served)]
+    if not names:
+        return
+    promise = partial(Promise, Kind.SETTINGS, "overview", f"Services apply the signed {join_words(names)}")
+    details = Step("See the instances", evidence.build_path("live"))
+    reported = partial(promise, step=details, source="SDK reports", observed_at=evidence.reported_at)
+    running = evidence.uptake.total - counts.get("silent", 0)
+    wrong = counts.get("refused", 0) + counts.get("differs", 0)
+    if release.released_at < now - GRACE_PERIOD:
+        wrong += counts.get("behind", 0)
+    instances = format_count(running, "instance")
+    drift = next((difference for difference in evidence.differences if difference.kind in ("timeout", "load")), None)
+    if release.override_id:
+        step = Step("See the override", details.path)
+        yield promise(State.FAILS, "An override replaces signed values", step, "Release", release.released_at)
+    elif wrong:
+        yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
+    elif evidence.ignored_settings:
+        yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(evidence.ignored_settings))}")
+    elif drift:
+        step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")
+        yield promise(State.FAILS, f"{drift.title}: {drift.observed}", step, "Telemetry", drift.started_at)
+    elif not evidence.uptake.total:
+        step = Step("Connect a service", evidence.build_path("connect"))
+        yield promise(State.NOT_SET_UP, "No service reports its settings", step)
+    elif not running:
+        yield reported(State.NOT_KNOWN, "No instance reports any more")
+    elif counts.get("on", 0) < running:
+        yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}")
+    else:
+        silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
+        yield reported(State.HOLDS, f"{running:,} of {instances}{silent}")

@@ -1,0 +1,84 @@
+"""Whether the signed synthetic checks run, and the scenarios and pacts pass."""
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from functools import partial
+
+from registry.design.record import DesignRecord
+from registry.formats.exporters import pact
+from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
+from registry.models import Environment, ScenarioResult, SyntheticCheck
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
+from registry.support.page_paths import build_path
+
+MAX_RESULT_AGE = timedelta(days=30)
+
+
+def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    slug = evidence.environment.slug
+    names = list(evidence.checks)
+    if _promises_checks(record, evidence.environment):
+        names += [
+            contract.name for contract in record.contracts if contract.name and list_environments(contract, [slug])
+        ]
+    for name in dict.fromkeys(names):
+        sentence = f"{name} is checked: {get_trigger(record, slug).lower()}"
+        promise = partial(Promise, Kind.SYNTHETIC_CHECK, "testing.environments", sentence)
+        check = evidence.checks.get(name)
+        if check is None:
+            path = build_path("synthetic-check", evidence.release.integration.slug, slug, name)
+            yield promise(State.NOT_SET_UP, "No check was started", Step("Start the check", path))
+        else:
+            details = Step("See the check", f"{evidence.build_path('integration')}&show=checks#checks")
+            yield promise(*_judge_check(check, now), details, "Synthetic check", check.checked_at)
+
+
+def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
+    """In production, any test on a schedule is one. Elsewhere, that may be a nightly run of CI."""
+    for entry in record.testing.environments:
+        if entry.name == environment.slug:
+            is_scheduled = environment.is_production and entry.trigger == get_trigger(record, environment.slug)
+            return is_scheduled or "synthetic" in (entry.purpose or "").lower()
+    return False
+
+
+def _judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
+    if check.is_paused:
+        return State.NOT_KNOWN, "Paused, because the served version lacks this contract"
+    if not check.outcome:
+        return State.NOT_KNOWN, "It hasn't run yet"
+    if not check.has_run_lately(now):
+        return State.NOT_KNOWN, "It hasn't run lately"
+    if check.outcome == SyntheticCheck.Outcome.FAILED:
+        return State.FAILS, check.detail.removesuffix(".")
+    return State.HOLDS, ""
+
+
+def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    promises = {}
+    # A pact can have a result although the record names no broker. Scenarios replace their entries below.
+    for title in (*pact.list_titles(record), *evidence.results):
+        promises[title] = partial(Promise, Kind.PACT, "testing.pact", f"{title} is verified")
+    for scenario in record.testing.scenarios:
+        if scenario.title:
+            promises[scenario.title] = partial(
+                Promise, Kind.SCENARIO, "testing.scenarios", f"“{scenario.title}” passes"
+            )
+    report = Step("Report from CI", evidence.build_path("report-results"))
+    details = Step("See the results", report.path)
+    for title, promise in promises.items():
+        standing = evidence.results.get(title)
+        if standing is None:
+            yield promise(State.NOT_SET_UP, "No result was reported", report)
+            continue
+        reporter = standing.result.system or standing.result.person
+        reported = partial(promise, source=reporter.name if reporter else "", observed_at=standing.tested_at)
+        if standing.result.outcome == ScenarioResult.Outcome.FAILED:
+            yield reported(State.FAILS, standing.result.detail or "The last run failed", details)
+        elif not standing.is_current:
+            yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
+        elif standing.tested_at < now - MAX_RESULT_AGE:
+            yield reported(State.NOT_KNOWN, f"The last run is over {MAX_RESULT_AGE.days} days old", report)
+        else:
+            yield reported(State.HOLDS, "", details)

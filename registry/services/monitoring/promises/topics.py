@@ -1,0 +1,84 @@
+"""Whether the brokers have the signed topics, and their dead-letter queues are watched."""
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from functools import partial
+
+from registry.design.quantities.plurals import join_words
+from registry.design.record import DesignRecord
+from registry.design.record.topics import Topic
+from registry.models import DeadLetterSource
+from registry.services.monitoring.observations.topics import to_broker_topic
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
+from registry.support.page_paths import build_path
+from registry.telemetry import differences
+
+MAX_TOPIC_AGE = timedelta(minutes=30)
+MAX_SOURCE_AGE = timedelta(minutes=5)
+
+
+def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    for topic in record.topics:
+        # Brokers are only asked about their topics in production.
+        if topic.name and evidence.environment.is_production:
+            yield _check_topic(topic, evidence, now)
+        if topic.dead_letter:
+            yield _check_queue(topic, evidence, now)
+
+
+def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
+    promise = partial(Promise, Kind.TOPIC, "topics", f"{topic.name} exists as signed")
+    if not topic.broker:
+        return promise(
+            State.NOT_SET_UP,
+            "The record names no broker",
+            Step("Name the broker", evidence.build_path("design") + "#topics"),
+        )
+    if topic.broker not in evidence.brokers:
+        return _describe_missing_broker(promise, topic)
+    report = evidence.topics.get((topic.broker, topic.name or ""))
+    details = Step("See the details", f"{evidence.build_path('integration')}&show=observed#observed")
+    read = partial(
+        promise, step=details, source=f"Broker {topic.broker}", observed_at=report.read_at if report else None
+    )
+    if report is None or report.read_at < now - MAX_TOPIC_AGE:
+        return read(State.NOT_KNOWN, "The broker hasn't been asked lately")
+    if report.exists is None:
+        return read(State.NOT_KNOWN, "The broker can't be read")
+    actual, queue = to_broker_topic(report), differences.BrokerTopic(exists=True)
+    # Further consumer groups may belong to other records, and the queue has a row of its own.
+    if difference := next(differences.compare_topic(topic, actual, queue, actual.consumer_groups or ()), None):
+        return read(State.FAILS, f"{difference.title}: {difference.observed}")
+    if unreported := differences.list_unreported(topic, actual, queue):
+        return read(State.NOT_KNOWN, f"It exists, but the broker doesn't report its {join_words(unreported)}")
+    return read(State.HOLDS, "")
+
+
+def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
+    promise = partial(Promise, Kind.DEAD_LETTER_QUEUE, "topics", f"Dead letters in {topic.dead_letter} are watched")
+    source = next((source for source in evidence.sources if _is_source_of(source, topic, evidence)), None)
+    if source is None and topic.broker and topic.broker not in evidence.brokers:
+        return _describe_missing_broker(promise, topic)
+    if source is None:
+        return promise(
+            State.NOT_SET_UP, "The queue isn't connected", Step("Connect the queue", evidence.build_path("source-new"))
+        )
+    details = Step("See the queue", build_path("source", source.pk))
+    read = partial(promise, step=details, source=f"Broker {source.broker.slug}", observed_at=source.looked_at)
+    if source.looked_at is None or source.looked_at < now - MAX_SOURCE_AGE:
+        return read(State.NOT_KNOWN, "The queue hasn't been read lately")
+    if source.trouble:
+        return read(State.FAILS, "The queue can't be read")
+    return read(State.HOLDS, "Messages are waiting" if source.open_since else "")
+
+
+def _is_source_of(source: DeadLetterSource, topic: Topic, evidence: Evidence) -> bool:
+    if source.integration_id == evidence.release.integration_id:
+        return source.topic == topic.name or source.place == topic.dead_letter
+    return (source.broker.slug, source.place) == (topic.broker, topic.dead_letter)
+
+
+def _describe_missing_broker(promise: partial[Promise], topic: Topic) -> Promise:
+    step = Step("Connect the broker", build_path("connections"))
+    return promise(State.NOT_SET_UP, f"The broker {topic.broker} isn't connected", step, is_installation_wide=True)
