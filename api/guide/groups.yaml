@@ -141,6 +141,7 @@
     get_monitoring_file: Get an integration's rules or dashboard
     get_monitoring_file_of_all: Get one monitoring file for all integrations
     receive_alerts: Send alerts from Alertmanager
+    list_promises: See whether what was signed is in force
     list_alerts: List an integration's alerts
     list_synthetic_checks: List synthetic checks
     start_synthetic_check: Start or change a synthetic check

@@ -72,7 +72,7 @@ class MonitoringFileEndpoint(Endpoint):
         if rendering is None:
             valid = ", ".join(option.name for option in monitoring.RENDERINGS)
             raise ApiError("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
-        environment = _parse_environment(request)
+        environment = parse_environment(request)
         with_retired = rendering.has_routes and not slug
         fingerprint = designs.compute_fingerprint(slug, environment, with_retired=with_retired)
         if slug and not fingerprint:
@@ -130,7 +130,7 @@ def _parse_shared_slack(request: Request) -> bool:
     return choice == "true"
 
 
-def _parse_environment(request: Request) -> str:
+def parse_environment(request: Request) -> str:
     slug = request.query_params.get(ENVIRONMENT.name, "")
     if slug and not (is_slug(slug) and Environment.objects.filter(slug=slug).exists()):
         raise Invalid([Problem(ENVIRONMENT.name, "is not an environment", "Use the slug of one, such as staging.")])

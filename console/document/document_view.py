@@ -25,6 +25,7 @@ from registry.design.record.findings import Finding
 from registry.design.writing.identities import Identities
 from registry.models import Environment
 from registry.models.contacts import Contact
+from registry.services.monitoring.promises.promise import Promise
 from registry.services.word_matching import load_word_matching
 from registry.telemetry.estimates import Estimate
 
@@ -186,6 +187,11 @@ class DocumentView:
 
     @cached_property
     def live_values(self) -> dict[str, str]:
+        return {}
+
+    @cached_property
+    def promises_by_block(self) -> ByBlock[Promise]:
+        """Only for the version that production serves."""
         return {}
 
     @cached_property

@@ -25,6 +25,10 @@ from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
 from registry.services.live import standing_results
+from registry.services.monitoring.alerting.set_up import find_production
+from registry.services.monitoring.promises.evidence import load_evidence
+from registry.services.monitoring.promises.listing import fold, list_visible
+from registry.services.monitoring.promises.promise import Promise
 from registry.services.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate
 
@@ -179,6 +183,8 @@ class VersionView(DiscussedView):
             remarks[address] += [(display.label, display.thread.updated_at) for _, display in threads]
         for address, sentence in self.live_values.items():
             remarks[self.root.descend(address).find_block().address].append(sentence)
+        for address, promises in self.promises_by_block.items():
+            remarks[address] += [promise.state for _, promise in promises]
         if self.environments_behind:
             remarks["overview"].append(self.environments_behind)
         for address, offer in self.offers.items():
@@ -221,6 +227,14 @@ class VersionView(DiscussedView):
     @cached_property
     def live_values(self) -> dict[str, str]:
         return self._live_differences.sentences
+
+    @cached_property
+    def promises_by_block(self) -> ByBlock[Promise]:
+        production = None if self.version.state in OPEN_STATES else find_production()
+        evidence = load_evidence([self.integration], production).get(self.integration.pk) if production else None
+        if evidence is None or evidence.release.content_hash != self.version.content_hash:
+            return {}
+        return self.group_by_block(fold(list_visible(evidence, self.user)), lambda promise: promise.pointer)
 
     @cached_property
     def environments_behind(self) -> dict[str, list[Environment]]:

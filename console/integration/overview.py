@@ -24,12 +24,14 @@ from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision
+from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Person, Revision
 from registry.models.contacts import Contact, list_contacts
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.live import releases
 from registry.services.monitoring import paging, waiting_letters
+from registry.services.monitoring.promises.evidence import Evidence, load_evidence
+from registry.services.monitoring.promises.listing import fold, list_visible
+from registry.services.monitoring.promises.promise import State
 from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
@@ -59,10 +61,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         return render(request, "console/banner_update.html", head | {"banner_query": request.GET.urlencode()})
     revision = integration.in_force or integration.current
     assert revision is not None
-    # Checks and alert rules cost more than the rest. A browser asks for them when they are scrolled to.
     checks = monitoring.build_context(request, integration) if request.GET.get("show") == "checks" else {}
-    if request.htmx.target == "monitoring":
-        return render(request, "console/monitoring/monitoring.html", checks)
     record = revision.record
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
@@ -70,7 +69,8 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if environment and not environment.is_production:
         readings += Health.load(integration, environment).readings
     health = Health([reading for reading in readings if environment and reading.environment_id == environment.pk])
-    approved_record = _get_live_record(integration, environment) or record
+    evidence = load_evidence([integration], environment).get(integration.pk) if environment else None
+    approved_record = narrow_to_environment(evidence.record, evidence.environment.slug) if evidence else record
     charts = (
         history_charts.build_context(request, integration, environment, approved_record, health) if environment else {}
     )
@@ -78,21 +78,26 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         return HttpResponseClientRefresh()
     has_sources = vars(integration)["has_sources"]
     letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
-    live_record = _apply_override(approved_record, integration, environment)
+    live_record = _apply_override(approved_record, evidence)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
         {source.place: count for source, count in letter_counts.items()},
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
         stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
-        paging_doubt=paging.explain_doubt(paging.load_states(integration, environment)) if environment else "",
+        paging_doubt=_explain_paging(integration, environment, evidence),
     )
     concerns = [*_list_operating_concerns(integration, environment, readings, letter_counts)] if environment else []
     system_names, team_names, _ = load_names(live_record)
     contacts = _list_live_contacts(integration, environment, revision)
     topology = render_topology_svg(_name_todays_teams(live_record, contacts), live_state, system_names, team_names)
-    observations = _describe_observations(integration, readings) | _describe_traffic(integration, environment)
+    observations = _describe_observations(integration, readings)
+    # Before the first approval, the measured calls are all that there is to show.
+    if request.GET.get("show") == "observed" or not integration.in_force:
+        observations |= _describe_traffic(integration, environment)
     if count := len(observations["differences"]):
-        concerns.append(Concern("warn", f"{format_count(count, 'difference')} from the design", "#observed"))
+        concerns.append(
+            Concern("warn", f"{format_count(count, 'difference')} from the design", "?show=observed#observed")
+        )
     context = subject.build_head_context(integration, by=by, tab="overview") | {
         "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
         "record": live_record,
@@ -104,12 +109,13 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "concerns": [*concerns, *_list_design_concerns(integration)],
         "has_reports": bool(
             readings
-            or (observations["measured_contracts"] and not integration.in_force)
+            or (not integration.in_force and observations["measured_contracts"])
             or vars(integration)["reporting"]
         ),
         **charts,
         **observations,
         **checks,
+        **(_describe_promises(evidence, by) if evidence else {}),
     }
     if environment:
         query = {"environment": environment.slug, "period": charts["period"], "charts": charts["chart_names"]}
@@ -133,23 +139,30 @@ def _name_todays_teams(record: DesignRecord, contacts: list[Contact]) -> DesignR
 
 def _list_renewed_parts(charts: list[history_charts.Chart]) -> str:
     headings = [f"#chart-heading-{number}" for number in range(len(charts))]
-    return ",".join(("", "#topology:innerHTML", "#concerns", "#reading-period", "#comparison", *headings))
+    return ",".join(("", "#topology:innerHTML", "#concerns", "#reading-period", "#promise-list", *headings))
 
 
-def _get_live_record(integration: Integration, environment: Environment | None) -> DesignRecord | None:
-    """Return the record that the environment serves, with its own values."""
-    versions = {release["slug"]: release["version"] for release in integration.served}
-    if environment is None or environment.slug not in versions:
-        return None
-    return narrow_to_environment(subject.get_version(integration, versions[environment.slug]).record, environment.slug)
-
-
-def _apply_override(record: DesignRecord, integration: Integration, environment: Environment | None) -> DesignRecord:
-    if environment and vars(integration)["overridden"]:
-        release = releases.get_in_force(integration, environment)
-        if release and release.patch:
-            return apply_patch(record, environment.slug, release.patch).record
+def _apply_override(record: DesignRecord, evidence: Evidence | None) -> DesignRecord:
+    if evidence and evidence.release.patch:
+        return apply_patch(record, evidence.environment.slug, evidence.release.patch).record
     return record
+
+
+def _explain_paging(integration: Integration, environment: Environment | None, evidence: Evidence | None) -> str:
+    if environment is None:
+        return ""
+    return paging.explain_doubt(evidence.alerts if evidence else paging.load_states(integration, environment))
+
+
+def _describe_promises(evidence: Evidence, by: Person) -> dict[str, Any]:
+    lines = fold(list_visible(evidence, by))
+    own_lines = [line for line in lines if not line.is_installation_wide]
+    return {
+        "promises": own_lines,
+        "shared_gaps": list({line.evidence: line for line in lines if line.is_installation_wide}.values()),
+        "gap_count": sum(line.state != State.HOLDS for line in own_lines),
+        "served_version": evidence.release.revision.version,
+    }
 
 
 def _list_retrying(record: DesignRecord) -> set[str]:

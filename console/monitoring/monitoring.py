@@ -1,6 +1,8 @@
-"""The lower part of an integration's overview: current values, checks, alerts, and the files for monitoring tools."""
+"""The details of an integration's overview: checks, current values and badges."""
 
 from typing import Any
+
+from django.conf import settings
 
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -53,7 +55,9 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
         ],
         "page_url": request.build_absolute_uri(request.path),
         **_build_table(values_by_environment),
-        **_build_metrics_context(design, environments),
+        "has_prometheus": bool(settings.PROMETHEUS_URL and design.record.monitoring.metrics),
+        # This waits for Prometheus, so it is only done on request.
+        **(_build_metrics_context(design, environments) if "values" in request.GET else {}),
     }
 
 

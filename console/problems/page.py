@@ -1,7 +1,7 @@
 """Problems: what is broken now, and what there is to tidy up. Each source can be seen alone, page by page."""
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from typing import Any, get_args
 
@@ -16,7 +16,7 @@ from console.forms.numbers import parse_number
 from console.inbox import upkeep_tasks
 from console.inbox.action_rows import ActionRow
 from console.lists.listings import clean_param, read_cursor
-from console.problems import causes, coverage, outage_cards, own_state, ownership, rows
+from console.problems import causes, coverage, outage_cards, own_state, ownership, promises, rows
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
@@ -143,6 +143,11 @@ class Sources:
             [*lags, *rows.describe_silent_places(lagging_instances.list_silent_places(limit=self.size + 1))]
         )
 
+    def read_promises(self) -> Results:
+        summaries = promises.select_summaries()
+        gaps = self._page(promises.select_gaps(summaries), "rank", promises.describe_gaps)
+        return replace(gaps, rows=[*promises.describe_missing_connections(summaries), *gaps.rows])
+
     def read_differences(self) -> Results:
         entries = self.select_observations(State.DIFFERENT, State.SILENT).with_other_traffic()
         if self.is_overall and (failing := self.list_failing()):
@@ -212,6 +217,7 @@ SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
     "dead-letters": ("Dead letters", Sources.read_dead_letters),
     "overrides": ("Overrides", Sources.read_overrides),
     "instances": ("Instances", Sources.read_instances),
+    "promises": ("Signed, but not confirmed", Sources.read_promises),
     "differences": ("Differs from its design", Sources.read_differences),
     "undesigned": ("Without a design", Sources.read_undesigned),
     "reviews": ("Reviews that can't finish", Sources.read_reviews),

@@ -14,6 +14,7 @@ from django.utils import timezone
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.demo import letters, services
 from registry.demo.dead_letters import INTEGRATION as LOYALTY
+from registry.demo.results import load_test_results
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
 from registry.models import Person, Release
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP, round_down
@@ -36,6 +37,7 @@ def load_past_traffic() -> None:
             _load_contract(deployment, traffic, incidents, now)
     sampling.take_snapshot(at=now)
     alerts.receive([_build_alert(incident, now) for incident in incidents if incident.alert], by=by)
+    load_test_results()
 
 
 def _load_contract(deployment: Deployment, traffic: Traffic, incidents: list[Incident], now: datetime) -> None:

@@ -50,6 +50,7 @@ from .monitoring.disruptions import Disruption, DisruptionWatch
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.observations import Measurement, Observation
+from .monitoring.promises import PromiseSummary
 from .monitoring.scenarios import ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer

@@ -91,6 +91,7 @@ _OF_PROPOSAL = (
     Dependent(models.TrafficDay, "integration", "daily traffic in", OF_ENVIRONMENT),
     Dependent(models.TrafficTotal, "integration", "traffic totals in", OF_ENVIRONMENT),
     Dependent(models.HealthPoint, "integration", "health history in", OF_ENVIRONMENT),
+    Dependent(models.PromiseSummary, "integration", "the checked promises of", OF_INTEGRATION),
     Dependent(models.AlertTest, "integration", "test alerts", "title"),
     Dependent(models.LoadedRules, "integration", "loaded rules of", OF_INTEGRATION),
     Dependent(models.LoadedRoutes, "integration", "loaded routes of", OF_INTEGRATION),

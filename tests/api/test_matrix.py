@@ -89,6 +89,7 @@ EXPECTED = {
     ("api-synthetic-check", "DELETE"):          (401, 401, 403, 403, 403, 403),
     ("api-alerts", "POST"):                     (401, 401, 403, 403, 403, 403),  # on-call and administrators only
     ("api-observations", "GET"):                (401, 401, 403, 403, 200, 200),
+    ("api-promises", "GET"):                    (401, 401, 403, 403, 200, 200),
     ("api-integration-alerts", "GET"):          (401, 401, 403, 403, 200, 200),
     ("api-landscape-findings", "GET"):          (401, 401, 403, 403, 200, 200),
     ("api-search", "GET"):                      (401, 401, 403, 403, 200, 200),

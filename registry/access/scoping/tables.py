@@ -107,6 +107,7 @@ CONDITIONS = {
             "registry_loadedroutes",
             "registry_alertingtoken",
             "registry_alerttest",
+            "registry_promisesummary",
             "registry_observedpair",
             "registry_observedday",
             "registry_leftoutcalls",

@@ -1,0 +1,52 @@
+"""The promises that don't hold, as rows of *Problems* and of a team's page."""
+
+from collections.abc import Iterable, Iterator
+
+from django.db.models import QuerySet
+from django.urls import reverse
+
+from console.inbox.action_rows import DUE, LATE, NEWS, ActionRow
+from registry.models import Integration, PromiseSummary
+from registry.services.monitoring.promises.promise import State
+from registry.services.monitoring.promises.summaries import BATCH, RANKS
+
+LOOKS = {
+    State.FAILS: (LATE, "error", "Fails"),
+    State.NOT_SET_UP: (DUE, "outline", "Not set up"),
+    State.NOT_KNOWN: (NEWS, "dashed", "Not known"),
+}
+
+
+def select_summaries() -> QuerySet[PromiseSummary]:
+    return PromiseSummary.objects.exclude(integration__state=Integration.State.RETIRED)
+
+
+def select_gaps(summaries: QuerySet[PromiseSummary]) -> QuerySet[PromiseSummary]:
+    with_gaps = summaries.filter(rank__lt=RANKS[State.HOLDS]).order_by("rank", "id")
+    return with_gaps.select_related("integration").defer("integration__search_text")
+
+
+def describe_gaps(summaries: Iterable[PromiseSummary]) -> Iterator[ActionRow]:
+    """One row for each integration, with its worst gap."""
+    for summary in summaries:
+        gap, integration = summary.gaps[0], summary.integration
+        urgency, icon, word = LOOKS[gap["state"]]
+        others = sum(other["environment"] == gap["environment"] for other in summary.gaps) - 1
+        text = f"{word}: {gap['sentence']}. {gap['evidence']}." + (f" And {others} more." if others else "")
+        url = reverse(
+            "integration", args=[integration.slug], query={"environment": gap["environment"]}, fragment="promises"
+        )
+        yield ActionRow(
+            urgency, summary.checked_at, "checked", icon, integration.name, gap["environment_name"], text, url, "Show"
+        )
+
+
+def describe_missing_connections(summaries: QuerySet[PromiseSummary]) -> Iterator[ActionRow]:
+    steps: dict[str, list[str]] = {}
+    latest = summaries.exclude(missing_connections={}).order_by("-checked_at")
+    for missing in latest.values_list("missing_connections", flat=True)[:BATCH]:
+        steps |= missing
+    for title, (label, path) in sorted(steps.items()):
+        yield ActionRow(
+            DUE, None, "", "outline", title, "", "This concerns every record that relies on it.", path, label
+        )
