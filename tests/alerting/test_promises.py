@@ -1,0 +1,177 @@
+"""Breaks one real part at a time. Exactly the promises that depend on it change, and none holds without evidence."""
+
+import secrets
+from datetime import timedelta
+from ipaddress import ip_network
+
+import httpx
+import pytest
+import redis
+from django.test import Client
+from django.utils import timezone
+from sdk_contract.provider import Provider, Reply
+
+from registry.dead_letters.connecting import depths, topic_settings
+from registry.models import Integration, Person, to_version
+from registry.services.accounts import tokens
+from registry.services.live import overrides, releases
+from registry.services.live.instances import Counters
+from registry.services.monitoring import sampling, scenario_results, synthetic_checks, synthetic_runs
+from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises.evidence import load_evidence
+from registry.services.monitoring.promises.listing import check_promises, list_visible
+from tests import letters
+from tests.alerting import versions
+from tests.alerting.servers import wait_for
+from tests.alerting.versions import SLUG, Design
+from tests.console import browsing
+from tests.reporting import send_report
+
+CONTRACT = "payments-api"
+KINDS = {"settings", "service_level", "alert", "synthetic_check", "scenario", "topic", "dead_letter_queue"}
+
+
+@pytest.fixture
+def provider(settings, monkeypatch):
+    settings.CHECK_NETWORKS = [ip_network("127.0.0.0/8")]
+    monkeypatch.setattr(synthetic_runs, "SECOND_TRY_AFTER_S", 0)
+    with Provider() as running:
+        yield running
+
+
+@pytest.fixture
+def signed(approved, provider, ann, sign):
+    document = Design().build_document()
+    for base_url in document["contracts"][0]["base_urls"]:
+        if base_url["environment"] == "production":
+            base_url["url"] = provider.url
+    name = f"orders.{secrets.token_hex(4)}"
+    document["topics"] = [{"name": name, "kind": "stream", "broker": "streams", "dead_letter": f"{name}.dead"}]
+    document["sla"]["availability_percent"] = "99"
+    document["testing"] = {
+        "environments": [{"name": "production", "purpose": "Synthetic monitoring", "trigger": "Every 5 minutes"}],
+        "scenarios": [{"title": "It works", "kind": "happy", "expected": "A payment"}],
+    }
+    return versions.approve(document, ann, sign)
+
+
+def list_promises(environment):
+    [evidence] = load_evidence(Integration.objects.filter(slug=SLUG), environment).values()
+    return check_promises(evidence.record, evidence, timezone.now())
+
+
+def find_gaps(environment):
+    promises = list_promises(environment)
+    assert all(promise.source and promise.observed_at for promise in promises if promise.state == "holds")
+    return {promise.kind: promise.state for promise in reversed(promises) if promise.state != "holds"}
+
+
+@pytest.mark.faults
+def test_each_broken_part_changes_exactly_its_promises(
+    monitoring, signed, provider, production, catalog, ada, oncall, settings, monkeypatch
+):
+    integration, [topic] = signed.integration, signed.record.topics
+    assert set(find_gaps(production)) == KINDS
+    clock, read_clock = {"ahead": timedelta(), "calls": 0}, timezone.now
+    monkeypatch.setattr(timezone, "now", lambda: read_clock() + clock["ahead"])
+
+    def report_result(outcome):
+        results = [scenario_results.Reported("It works", outcome)]
+        scenario_results.report(integration, to_version(signed), results, by=catalog.systems["order-service"])
+
+    def pass_time(minutes=15, *, has_instance=True, has_worker=True, releases_behind=0, failures=0):
+        clock["ahead"] += timedelta(minutes=minutes)
+        if has_instance:
+            calls = clock["calls"] = clock["calls"] + 1_000
+            counters = {CONTRACT: Counters(calls, failures, latency=(calls, *[0] * 13))}
+            send_report(
+                release=releases.get_in_force(integration, production).number - releases_behind, counters=counters
+            )
+        if has_worker:
+            sampling.sample()
+            synthetic_runs.run_due()
+            topic_settings.read_due(broker.pk)
+            depths.count_depths(broker.pk)
+            monitoring.read()
+        return find_gaps(production)
+
+    with redis.Redis.from_url(settings.REDIS_URL) as streams:
+        for name in (topic.name, topic.dead_letter):
+            streams.xadd(name, {"order": 1})
+        broker = letters.create_broker(production, slug="streams", url=settings.REDIS_URL)
+        letters.create_source(integration, broker, topic=topic.name, place=topic.dead_letter)
+        synthetic_checks.start(integration, production, CONTRACT, path="/health", by=ada)
+        report_result("passed")
+        monitoring.connect(production, ada)
+        monitoring.sync()
+        wait_for(lambda: "alert" not in pass_time(0))
+        assert pass_time() == {}
+
+        streams.delete(topic.name)
+        assert pass_time() == {"topic": "fails"}
+        streams.xadd(topic.name, {"order": 2})
+    assert pass_time(has_instance=False) == {"settings": "not_known", "service_level": "not_known"}
+    assert pass_time(releases_behind=1) == {"settings": "fails"}
+    assert pass_time(45, has_worker=False) == dict.fromkeys(KINDS - {"settings", "scenario"}, "not_known")
+
+    provider.default_reply = Reply(500)
+    assert pass_time() == {"synthetic_check": "fails"}
+    provider.default_reply = Reply(200)
+    report_result("failed")
+    assert pass_time() == {"scenario": "fails"}
+    report_result("passed")
+    patch = {"contracts": {CONTRACT: {"retry": {"max_retries": 0}}}}
+    override = overrides.begin(integration, production, patch=patch, minutes=60, reason="Outage", by=oncall)
+    assert pass_time() == {"settings": "fails"}
+    overrides.end(override, by=oncall)
+
+    monitoring.rules_file.write_text("groups: []")
+    httpx.post(f"{monitoring.urls['prometheus']}/-/reload").raise_for_status()
+    wait_for(lambda: pass_time(0) == {"alert": "not_set_up"})
+    monitoring.sync()
+    wait_for(lambda: pass_time(0) == {})
+    assert pass_time(failures=clock["calls"] // 50) == {"service_level": "fails"}
+    assert pass_time(31 * 24 * 60, has_instance=False, has_worker=False) == dict.fromkeys(KINDS, "not_known")
+
+
+@pytest.mark.slow
+def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada):
+    summaries.refresh()
+    _, secret = tokens.issue_personal(name="CI", person=ann, by=ann)
+    answer = Client(headers={"authorization": f"Bearer {secret}"}).get(f"/api/v1/integrations/{SLUG}/promises").json()
+    assert answer["version"] == signed.version and {entry["kind"] for entry in answer["items"]} == KINDS
+    browser, worst = browsing.sign_in(ada), answer["items"][0]
+    for path in (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/design/", "/problems/", "/teams/checkout/"):
+        page = browsing.text(browser.get(path))
+        assert worst["sentence"] in page and worst["evidence"] in page
+        assert page.count("Prometheus is not connected") == 1
+    for entry in answer["items"]:
+        assert browser.get(entry["next_step_url"]).status_code == 200
+
+
+@pytest.mark.slow
+def test_an_environment_is_judged_by_the_version_that_it_serves(approved, production, catalog, ann, sign):
+    versions.require_promotion()
+    versions.approve(Design().build_document() | {"sla": {"latency_p99_ms": 300}}, ann, sign)
+    for environment, sentence in (
+        (production, "p99 within 800 ms"),
+        (catalog.environments["staging"], "p99 within 300 ms"),
+    ):
+        assert [promise.sentence for promise in list_promises(environment) if promise.kind == "service_level"] == [
+            sentence
+        ]
+
+
+@pytest.mark.parametrize(("bucket", "state"), [(6, "holds"), (7, "not_known"), (8, "fails")])
+def test_only_whole_buckets_decide_a_latency(approved, production, bucket, state):
+    send_report(counters={CONTRACT: Counters(100, latency=tuple(100 * (index == bucket) for index in range(14)))})
+    sampling.sample()
+    assert find_gaps(production).get("service_level", "holds") == state
+
+
+def test_external_people_get_no_rows_from_servers(approved, production):
+    evidence = load_evidence([approved], production)[approved.pk]
+    assert {promise.kind for promise in list_visible(evidence, Person(is_external=True))} == {
+        "settings",
+        "service_level",
+    }
