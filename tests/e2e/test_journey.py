@@ -152,6 +152,7 @@ PAGES = {
     "live-none": "/integrations/delivery-slots/live/",
     "monitoring": "/integrations/orders-to-payments/?show=checks",
     "problems": "/problems/",
+    "test-results": "/integrations/orders-to-payments/test-results/",
     "monitoring-none": "/integrations/delivery-slots/?show=checks",
     "history": "/integrations/orders-to-payments/changes/",
     "exports": "/integrations/orders-to-stock/design/?export=1",

@@ -14,7 +14,7 @@ from registry.models import InstanceReport, Integration, Person
 from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.authoring import review_dates
-from registry.services.live import schedules
+from registry.services.live import checked_versions, schedules
 from registry.services.notifications import integration_notices
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -187,6 +187,7 @@ def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: 
     review_dates.update_due_date(integration)
     schedules.refuse_impossible(integration)
     integration_notices.notify_state_changed(integration, "retired", reason, by=by)
+    checked_versions.end_outages(integration)
 
 
 def _set_state(integration: Integration, state: Integration.State, event_data: dict[str, Any], *, by: Person) -> None:

@@ -46,6 +46,12 @@ def update_checks(integration_id: int) -> None:
         follow(check, hash_target(records[check.environment], check.contract, check.environment.slug))
 
 
+def end_outages(integration: Integration) -> None:
+    """The checks of a retired integration never run again."""
+    outages = SyntheticCheckOutage.objects.filter(synthetic_check__integration=integration, ended_at=None)
+    outages.update(ended_at=timezone.now())
+
+
 def follow(check: SyntheticCheck, target_hash: str) -> None:
     """Pause a locked check that has no target, and make one with a new target due."""
     if (check.target_hash, check.is_paused) == (target_hash, not target_hash):

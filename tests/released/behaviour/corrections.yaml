@@ -140,3 +140,38 @@
   differences:
     - 'monitoring/prometheus-rule* > annotations > * became *, estimated between*'
     - 'monitoring/prometheus-rule-tests/base > * > base: latency p99 above *: gone'
+
+- reason: can-release forgot a failed test at the next version.
+  test: tests/registry/services/monitoring/test_lasting_results.py::test_a_result_lasts_as_long_as_what_it_tested
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: can-release forgot a failed test after 90 days.
+  test: tests/registry/services/monitoring/test_lasting_results.py::test_pruning_neither_loses_a_failure_nor_brings_it_back
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: can-release used the result of the pact in the opposite direction.
+  test: tests/registry/services/monitoring/test_pact_matrix.py::test_each_direction_gets_its_own_result
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: An old verification cleared a newer failure of a pact.
+  test: tests/registry/services/monitoring/test_pact_matrix.py::test_only_a_newer_verification_clears_a_failure_from_ci
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: can-release used a synthetic check of a URL that the environment didn't serve.
+  test: tests/registry/services/monitoring/test_checked_versions.py::test_a_check_calls_what_is_served
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: can-release failed on the synthetic check of a contract that was no longer served.
+  test: tests/registry/services/monitoring/test_checked_versions.py::test_a_check_pauses_while_its_contract_is_not_served
+  wrong_until: 0.8.0
+  differences: []
+
+- reason: The synthetic check of a retired integration was listed as running.
+  test: tests/registry/services/monitoring/test_checked_versions.py::test_the_check_of_a_retired_integration_does_not_run
+  wrong_until: 0.8.0
+  differences: []
