@@ -148,6 +148,7 @@
     stop_synthetic_check: Stop a synthetic check
     list_scenario_results: List test scenarios and their results
     report_scenario_results: Report test results
+    report_junit_results: Report JUnit XML files
     list_pacts: List Pact files
     get_pact: Get a Pact file
     list_webhooks: List webhooks

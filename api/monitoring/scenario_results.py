@@ -18,11 +18,12 @@ from api.shapes import Shape, Text
 from registry.access import permissions
 from registry.models import Integration, Person, System, Version
 from registry.services.live import standing_results
-from registry.services.monitoring import scenario_results
+from registry.services.monitoring import junit_reports, scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import NotAllowed
 
 MAX_RESULTS = 200
+MAX_JUNIT_SIZE = 10_000_000
 
 
 class NewScenarioResult(Shape):
@@ -75,6 +76,30 @@ class ScenarioResults(Shape):
     """All scenarios, in the order of the design record."""
 
 
+class JunitReport(Shape):
+    """The JUnit XML files of one test run."""
+
+    version: Text = Field(default="", examples=["1.2"])
+    """A version such as 1.2, or draft or in-force. Default: the version in force."""
+    url: Text = Field(default="", examples=["https://ci.example.com/runs/7"])
+    """The https URL of the CI run."""
+    files: dict[str, Text] = Field(
+        min_length=1, examples=[{"report.xml": '<testsuite><testcase name="test_provider_returns_500"/></testsuite>'}]
+    )
+    """The text of each file, by its name. The whole request may have 10 MB."""
+
+
+class JunitReceipt(ScenarioResults):
+    """What became of the tests in JUnit XML files."""
+
+    stored: dict[str, Literal["passed", "failed"]]
+    """The results of this run, by the title of the scenario."""
+    unmatched_tests: list[str]
+    """The tests whose names state no scenario."""
+    skipped_tests: list[str]
+    """The tests of a scenario that did not run. They count for nothing."""
+
+
 class ScenarioResultList(Endpoint):
     permission_classes: list[type[BasePermission]] = [IsPersonOrReportingService]
 
@@ -105,18 +130,42 @@ class ScenarioResultList(Endpoint):
         in the integration. CI can use `python -m integration_registry report`, which is part of the SDK.
         """
         owner = get_integration(slug)
-        by = _get_reporter(request)
-        try:
-            permissions.require_result_reporter(by, owner)
-        except NotAllowed:
-            if isinstance(by, System):
-                raise Http404 from None
-            raise
+        by = _require_reporter(request, owner)
         report = bodies.parse_body(request, ScenarioReport)
         version = _get_version(owner, report.version)
         results = [Reported(**new_result.model_dump()) for new_result in report.results]
         scenario_results.report(owner, version, results, by=by)
         return _serialize_results(version)
+
+
+class JunitResults(Endpoint):
+    permission_classes: list[type[BasePermission]] = [IsPersonOrReportingService]
+
+    @describe(JunitReceipt, "not-found", request=JunitReport, operation_id="report_junit_results")
+    def post(self, request: Request, slug: str) -> JunitReceipt:
+        """Report JUnit XML files. A test counts for the scenario whose title is in its name.
+
+        A scenario fails if one of its tests does. Needs the same token as a report of single results.
+        """
+        owner = get_integration(slug)
+        by = _require_reporter(request, owner)
+        report = bodies.parse_body(request, JunitReport, max_size=MAX_JUNIT_SIZE)
+        version = _get_version(owner, report.version)
+        receipt = junit_reports.report(owner, version, report.files, url=report.url, by=by)
+        return JunitReceipt.from_attributes(
+            receipt, version=version.number, scenarios=_serialize_results(version).scenarios
+        )
+
+
+def _require_reporter(request: Request, owner: Integration) -> Person | System:
+    by = _get_reporter(request)
+    try:
+        permissions.require_result_reporter(by, owner)
+    except NotAllowed:
+        if isinstance(by, System):
+            raise Http404 from None
+        raise
+    return by
 
 
 def _get_reporter(request: Request) -> Person | System:

@@ -23,6 +23,7 @@ BROKEN = "{" * 1_000
         ("post", f"{DETAIL}/overrides"),
         ("post", f"{DETAIL}/rollouts"),
         ("post", f"{DETAIL}/scenario-results"),
+        ("post", f"{DETAIL}/scenario-results/junit"),
     ],
 )
 def test_permission_is_checked_before_parsing_the_body(

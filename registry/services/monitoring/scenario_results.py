@@ -57,7 +57,7 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
             scenario=title,
             outcome=scenario_report.outcome,
             detail=_validate_detail(validator, f"{path}.detail", scenario_report.detail),
-            url=_validate_link(validator, f"{path}.url", scenario_report.url),
+            url=validate_link(validator, f"{path}.url", scenario_report.url),
             system=by if isinstance(by, System) else None,
             person=by if isinstance(by, Person) else None,
             reported_at=now,
@@ -145,7 +145,7 @@ def _validate_detail(validator: Validator, path: str, text: str) -> str:
     return validator.clean_line(path, " ".join(text.split()), max_length=MAX_DETAIL_LENGTH, required=False)
 
 
-def _validate_link(validator: Validator, path: str, text: str) -> str:
+def validate_link(validator: Validator, path: str, text: str) -> str:
     link = validator.clean_line(path, text, max_length=2_000, required=False, verbatim=True)
     if link and not _LINK.fullmatch(link):
         validator.add_error(

@@ -93,6 +93,11 @@ def parser() -> argparse.ArgumentParser:
             check.add_argument(
                 "--strict", action="store_true", help="also fail if it undoes a rollback, or drops a contract in use"
             )
+            check.add_argument(
+                "--require-results",
+                action="store_true",
+                help="also fail if a scenario, a pact or a started synthetic check has no current result",
+            )
     mock_command = commands.add_parser(
         "mock",
         help="start a provider that plays the scenarios of the design record",
@@ -113,7 +118,7 @@ def parser() -> argparse.ArgumentParser:
     mock_command.add_argument("--port", type=int, default=0, metavar="PORT", help="else a free one")
     report_command = commands.add_parser(
         "report",
-        help="report the result of a test scenario",
+        help="report the result of a test scenario, or JUnit XML files",
         description=scenario_results.DESCRIPTION,
         epilog=scenario_results.MORE,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -149,6 +154,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return run_mock(args, lambda: json.loads(args.record.read_text(encoding="utf-8")))
     if args.command == "mock" and not args.integration:
         commands.error("name an integration, or a file with --record")
+    if args.command == "report" and (problem := scenario_results.find_usage_problem(args)):
+        commands.error(problem)
     try:
         remote = _create_remote(args.url, args.token_file)
         keys = _parse_keys(args.public_key) if args.command == "pull" else None
@@ -158,7 +165,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if records.handles(args):
             return records.run(remote, args)
         if args.command == "can-release":
-            return run_check(remote, CanRelease(args.integration, args.to, args.version, args.strict))
+            return run_check(
+                remote, CanRelease(args.integration, args.to, args.version, args.strict, args.require_results)
+            )
         if args.command == "can-retire":
             return run_check(remote, CanRetire(args.integration))
         if args.command == "sync-alerts":

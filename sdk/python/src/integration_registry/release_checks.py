@@ -39,11 +39,14 @@ class CanRelease:
     environment: str
     version: str = ""
     strict: bool = False
+    require_results: bool = False
 
     def query(self, remote: Remote) -> Answer:
         params = {"environment": self.environment} | ({"version": self.version} if self.version else {})
         if self.strict:
             params["strict"] = "true"
+        if self.require_results:
+            params["require_results"] = "true"
         return _parse_answer(
             remote.document(f"{integration_path(self.integration)}/can-release?{urlencode(params)}"), "can_release"
         )

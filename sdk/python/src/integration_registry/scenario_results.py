@@ -1,13 +1,22 @@
 """Reports the result of a test scenario, so that the registry shows it in the design record."""
 
 import argparse
+import codecs
+import json
+import re
 import sys
+from pathlib import Path
 
 from .remote import Away, NotFound, Remote, Unauthorized, integration_path
 
+_MAX_JUNIT_SIZE = 9_990_000
+"""The registry takes 10 MB, including the request's other fields."""
+_DECLARED_ENCODING = re.compile(rb"""<\?xml[^>]*encoding=["']([\w.-]+)""")
 DESCRIPTION = """\
 Report the result of a test scenario of the design record. The registry shows it beside the scenario. For a CI step
 after the test, for example one against the mock provider.
+
+With --junit, a test counts for the scenario whose title is in its name, such as test_provider_returns_500.
 """
 MORE = """\
 The token is a personal one, or that of a system that takes part in the integration. It is read from the environment
@@ -20,8 +29,10 @@ is wrong
 
 def add_options(command: argparse.ArgumentParser) -> None:
     """Add the options that describe the result."""
-    command.add_argument("--scenario", required=True, metavar="TITLE", help="the scenario, as in the design record")
-    outcome = command.add_mutually_exclusive_group(required=True)
+    source = command.add_mutually_exclusive_group(required=True)
+    source.add_argument("--junit", nargs="+", action="extend", type=Path, metavar="FILE", help="JUnit XML files")
+    source.add_argument("--scenario", metavar="TITLE", help="the scenario, as in the design record")
+    outcome = command.add_mutually_exclusive_group()
     outcome.add_argument("--passed", dest="outcome", action="store_const", const="passed", help="it passed")
     outcome.add_argument("--failed", dest="outcome", action="store_const", const="failed", help="it failed")
     command.add_argument("--detail", default="", metavar="TEXT", help="what happened, in up to 500 characters")
@@ -29,17 +40,64 @@ def add_options(command: argparse.ArgumentParser) -> None:
     command.add_argument("--version", default="", metavar="VERSION", help="such as 1.2 or draft; else in-force")
 
 
+def find_usage_problem(args: argparse.Namespace) -> str:
+    if args.junit and (args.outcome or args.detail):
+        return "--junit takes no --passed, --failed or --detail"
+    if not args.junit and not args.outcome:
+        return "one of the arguments --passed --failed is required"
+    return ""
+
+
 def report(remote: Remote, args: argparse.Namespace) -> int:
     """Send the result, print what was stored, and return the exit code."""
     result = {"scenario": args.scenario, "outcome": args.outcome, "detail": args.detail, "url": args.link}
     path = f"{integration_path(args.integration)}/scenario-results"
     try:
+        if args.junit:
+            return _report_junit(remote, f"{path}/junit", args)
         stored = remote.send(path, {"version": args.version, "results": [result]})
     except Unauthorized:
         print("nothing is stored: the registry refuses this token. Use that of a team member.", file=sys.stderr)
         return 1
-    except (Away, NotFound, ValueError) as error:
+    except (Away, NotFound, OSError, ValueError) as error:
         print(f"nothing is stored: {error}", file=sys.stderr)
         return 1
     print(f"{args.scenario}: {args.outcome}, version {stored.get('version', 'unknown')}")
     return 0
+
+
+def _report_junit(remote: Remote, path: str, args: argparse.Namespace) -> int:
+    _require_size(sum(file.stat().st_size for file in args.junit))
+    files = {str(file): _read_xml(file) for file in args.junit}
+    _require_size(len(json.dumps(files)))
+    receipt = remote.send(path, {"version": args.version, "url": args.link, "files": files})
+    for name in receipt["unmatched_tests"]:
+        print(f"matches no scenario: {name}")
+    for name in receipt["skipped_tests"]:
+        print(f"skipped: {name}")
+    for scenario in receipt["scenarios"]:
+        title = scenario["scenario"]
+        print(f"{title}: {receipt['stored'].get(title, 'not in this run')}, version {receipt['version']}")
+    if not receipt["stored"]:
+        raise ValueError("no test that ran has the title of a scenario in its name")
+    return 0
+
+
+def _require_size(size: int) -> None:
+    if size > _MAX_JUNIT_SIZE:
+        raise ValueError(
+            f"the report has {size:,} bytes; the limit is {_MAX_JUNIT_SIZE:,}. Leave out the tests' output."
+        )
+
+
+def _read_xml(file: Path) -> str:
+    content = file.read_bytes()
+    encoding = "utf-8"
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        encoding = "utf-16"
+    elif declaration := _DECLARED_ENCODING.match(content):
+        encoding = declaration[1].decode()
+    try:
+        return content.decode(encoding)
+    except (LookupError, UnicodeError):
+        raise ValueError(f"{file} is not {encoding} text") from None
