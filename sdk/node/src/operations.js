@@ -3,6 +3,9 @@
 /** @import { Contract, Operation } from "./api.js" */
 
 const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
+/** Parsing a URL costs more than matching its path. @type {Map<string, string>} */
+const BASE_PATHS = new Map();
+const MAX_BASE_PATHS = 1_000;
 const CUSTOM_METHOD = /:[^/:]+\/?$/;
 
 /**
@@ -68,7 +71,13 @@ function hasLiteral(pattern) {
 
 /** @param {string | undefined} url */
 function readBasePath(url) {
-  return url && URL.canParse(url) ? new URL(url).pathname.replace(/\/$/, "") : "";
+  if (!url) return "";
+  let basePath = BASE_PATHS.get(url);
+  if (basePath === undefined) {
+    basePath = URL.canParse(url) ? new URL(url).pathname.replace(/\/$/, "") : "";
+    if (BASE_PATHS.size < MAX_BASE_PATHS) BASE_PATHS.set(url, basePath);
+  }
+  return basePath;
 }
 
 /** @param {string} path @param {string} basePath */
