@@ -12,14 +12,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 
 /** Prints the microseconds of a call in each round: plain, with Resilience4j, full, signed, off, and signed with a blank record. */
 public class Calls {
   public static void main(String[] arguments) throws Exception {
     String path = arguments[2];
     String url = arguments[1] + path;
-    int calls = 1_000;
+    int calls = Integer.getInteger("calls", 1_000);
     var plain = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     Callable<String> timedCall = () -> post(plain, HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(5)));
     var guardedCall = CircuitBreaker.decorateCallable(CircuitBreaker.ofDefaults("api"), timedCall);
@@ -27,7 +29,7 @@ public class Calls {
     Callable<String> plainCall = () -> post(plain, HttpRequest.newBuilder(URI.create(url)));
     var ways = new ArrayList<>(List.of(plainCall, usualCall));
     for (String mode : List.of("full", "signed")) {
-      LiveHttpClient live = wrap(plain, mode, arguments[0]);
+      LiveHttpClient live = wrap(plain, mode, arguments[0]).withBaseUrl(arguments[1]);
       ways.add(() -> post(live, live.request(path)));
     }
     for (String mode : List.of("off", "signed")) {
@@ -53,18 +55,22 @@ public class Calls {
   }
 
   static double measureMicroseconds(Callable<String> send, int calls) throws Exception {
-    long before = readProcessorNanos();
+    Map<Long, Long> before = readProcessorNanos();
     for (int call = 0; call < calls; call++) {
       if (!send.call().equals("{}")) {
         throw new IllegalStateException("unexpected response");
       }
     }
-    return (readProcessorNanos() - before) / 1e3 / calls;
+    long nanos = 0;
+    for (var thread : readProcessorNanos().entrySet()) { // an idle thread may have ended meanwhile
+      nanos += Math.max(0, thread.getValue() - before.getOrDefault(thread.getKey(), 0L));
+    }
+    return nanos / 1e3 / calls;
   }
 
-  /** The time of all Java threads, which excludes the compiler and the garbage collector. */
-  static long readProcessorNanos() {
+  /** The time of each Java thread, which excludes the compiler and the garbage collector. */
+  static Map<Long, Long> readProcessorNanos() {
     var threads = ManagementFactory.getThreadMXBean();
-    return Arrays.stream(threads.getAllThreadIds()).map(threads::getThreadCpuTime).sum();
+    return Arrays.stream(threads.getAllThreadIds()).boxed().collect(Collectors.toMap(id -> id, threads::getThreadCpuTime));
   }
 }

@@ -62,9 +62,13 @@ def build_command(language: str) -> list[str]:
 def measure(language: str, rounds: int, endpoint: str) -> dict[str, list[tuple[float, ...]]]:
     """Return the microseconds of a call, by client and round: plain, usual library, full, signed, off, blank."""
     settings = json.dumps({"contracts": {"api": CONTRACT | {"endpoint": endpoint}}, "tracing": TRACING})
+    return run_rounds(build_command(language), settings, rounds, endpoint)
+
+
+def run_rounds(command: list[str], settings: str, rounds: int, endpoint: str) -> dict[str, list[tuple[float, ...]]]:
     arguments = [settings, endpoint, reads.ADDRESS, str(2 * rounds)]
     environment = os.environ | {"PYTHONPATH": str(PROJECT / "sdk" / "python" / "src")}
-    output = subprocess.check_output([*build_command(language), *arguments], env=environment, text=True)
+    output = subprocess.check_output([*command, *arguments], env=environment, text=True)
     times: dict[str, list[tuple[float, ...]]] = {}
     for line in output.splitlines():
         library, *microseconds = re.split(r" (?=\d)", line)

@@ -1,6 +1,5 @@
 /** Prints the microseconds of a call, by client and round: plain, usual library, full, signed, off, blank. */
 import { createRequire } from "node:module";
-import { OfflineRegistry } from "../../../sdk/node/src/index.js";
 
 const CALLS = 150;
 const ORDERS = [
@@ -14,6 +13,7 @@ const ORDERS = [
 const HEADERS = { "Content-Type": "application/json" };
 
 const require = createRequire(new URL("../../../sdk/node/", import.meta.url));
+const { OfflineRegistry } = require(`${process.env.SDK ?? "."}/src/index.js`);
 const axios = require("axios");
 const { ConsecutiveBreaker, TimeoutStrategy, circuitBreaker, handleAll, retry, timeout, wrap } = require("cockatiel");
 const [settings, endpoint, path, rounds] = process.argv.slice(2);

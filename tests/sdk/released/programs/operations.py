@@ -6,7 +6,7 @@ from pathlib import Path
 import httpx
 from integration_registry import OfflineRegistry
 
-timeouts = []
+timeouts: list[float] = []
 
 
 def fail(request):
