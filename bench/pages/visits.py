@@ -68,6 +68,7 @@ def list_visits() -> list[Visit]:
         Visit("difference", _build_diff_url),
         Visit("review, open", _lazy_url("review", _make_slug(IN_REVIEW))),
         Visit("live settings", _lazy_url("live", full_slug)),
+        Visit("test results", _lazy_url("report-results", full_slug)),
         Visit("change a setting", _lazy_url("live-change", full_slug, environment="production")),
         Visit("design of a draft", _lazy_url("design", _make_slug(WITH_DRAFT))),
         Visit("new integration", _lazy_url("integration-new")),

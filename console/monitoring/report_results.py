@@ -25,6 +25,7 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     standing = standing_results.load_version_standing(to_version(revision))
     titles = standing_results.list_titles(revision.record, standing)
     open_titles = [title for title in titles if title not in standing or standing[title].outcome != "passed"]
+    example_title = shlex.quote(next(iter(open_titles or titles), ""))
     command = ["python", "-m", "integration_registry", "report", slug, "--url", settings.PUBLIC_URL]
     if revision.pk != integration.in_force_id:
         command += ["--version", revision.version]
@@ -33,7 +34,7 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
         "served_in": environment if release else None,
         "rows": [(title, standing.get(title)) for title in titles],
         "pact_problem": pact_status.find_problem(integration),
-        "command": shlex.join(command),
-        "example_title": shlex.quote(next(iter(open_titles or titles), "")),
+        "junit_command": f"{shlex.join(command)} \\\n  --junit report.xml",
+        "single_command": f"{shlex.join(command)} \\\n  --scenario {example_title} --passed",
     }
     return render(request, "console/monitoring/report_results.html", context)

@@ -69,7 +69,7 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     """Start the check of a contract in one environment, or change what it requests."""
     integration, target = _find_target(request, slug, environment, contract)
     place = f"{contract} in {target.environment.name}"
-    overview_url = reverse("integration", args=[slug])
+    overview_url = reverse("integration", args=[slug], query={"environment": environment})
 
     def submit(fields: form_pages.FormData) -> HttpResponse:
         check = synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
@@ -94,7 +94,7 @@ def stop(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     if target.check:
         synthetic_checks.stop(target.check, by=get_user(request))
     messages.success(request, f"The check of {contract} in {target.environment.name} is stopped.")
-    return redirect("integration", slug)
+    return redirect(reverse("integration", args=[slug], query={"environment": environment}))
 
 
 def _find_target(

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from django.db.models import F, Q
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
@@ -69,21 +69,20 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
     rows = list(
         ScenarioResult.objects.filter(revision__integration__in={revision.integration_id for revision in revisions})
         .filter(Q(revision__approved_at__isnull=False) | Q(revision__in=revisions))
-        .annotate(integration_id=F("revision__integration"), number=F("revision__number"))
-        .annotate(approved_at=F("revision__approved_at"))
-        .select_related("system", "person")
-        .order_by("number", "reported_at", "pk")
+        .select_related("system", "person", "revision")
+        .defer("revision__document", "revision__section_hashes", "revision__stored_identities", "revision__defaults")
+        .order_by("revision__number", "reported_at", "pk")
     )
     _add_missing_hashes(rows)
     rows_by_integration = defaultdict(list)
     for row in rows:
-        rows_by_integration[row.integration_id].append(row)
+        rows_by_integration[row.revision.integration_id].append(row)
     standing = {}
     for version in versions:
         revision = version.revision
         histories: dict[str, list[ScenarioResult]] = defaultdict(list)
         for row in rows_by_integration[revision.integration_id]:
-            is_inherited = row.number < revision.number and row.approved_at is not None
+            is_inherited = row.revision.number < revision.number and row.revision.approved_at is not None
             is_removed = row.removed_in is not None and row.removed_in <= revision.number
             is_of_draft = row.revision_id == revision.pk and version.review is None
             if row.is_of(version) or ((is_inherited or is_of_draft) and not is_removed):

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import lru_cache
 from pathlib import Path
+from typing import Any
 
 from django.conf import settings
 from django.db import connection, transaction
@@ -84,7 +85,7 @@ def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
         revision = checked_versions.select_revision(
             OuterRef("integration"), OuterRef("environment"), "integration__in_force"
         )
-        checks = list(due.select_related("integration", "environment").annotate(checked_id=revision)[:BATCH])
+        checks: list[Any] = list(due.select_related("integration", "environment").annotate(checked_id=revision)[:BATCH])
         revisions = Revision.objects.filter(pk__in={check.checked_id for check in checks})
         hashes = dict(revisions.values_list("pk", "content_hash"))
         brokers = synthetic_checks.load_amqp_brokers() if checks else {}

@@ -22,7 +22,10 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
     response = client.post(FORM, {"path": "", "secret": "a/b"})
     assert response.status_code == 400
     assert "Is not the name of a file." in text(response)
-    assert client.post(FORM, {"path": "/payments/pay_1"}).headers["Location"] == "/integrations/orders-to-payments/"
+    assert (
+        client.post(FORM, {"path": "/payments/pay_1"}).headers["Location"]
+        == "/integrations/orders-to-payments/?environment=production"
+    )
     assert "https://payments.example.com/v1/payments/pay_1" in text(client.get(PAGE))
     assert 'value="/payments/pay_1"' in client.get(FORM).content.decode()
     client.post(FORM, {"act": "stop"})

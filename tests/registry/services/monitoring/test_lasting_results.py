@@ -9,6 +9,7 @@ from django.urls import reverse
 
 from registry.models import Revision, ScenarioResult
 from registry.services.authoring import corrections
+from registry.services.live import standing_results
 from registry.services.monitoring import scenario_results
 from tests import landscape
 from tests.console.browsing import sign_in, text
@@ -75,7 +76,7 @@ def test_results_of_earlier_releases_carry_over_in_two_queries(pipeline):
     ScenarioResult.objects.update(tested_hash="")
     revisions = list(Revision.objects.order_by("number"))
     with QueryLimit(2):
-        standing = scenario_results.load_standing(revisions)
+        standing = standing_results.load_standing(revisions)
     assert [standing[revision.pk][PAID].is_current for revision in revisions] == [True, True, False]
 
 
