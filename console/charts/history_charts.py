@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any
 
+from django.db.models import Q
 from django.http import Http404, HttpResponse, JsonResponse
 from django.shortcuts import render
 from django.utils import timezone
@@ -21,6 +22,7 @@ from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.history import MEASURES, PERIODS
+from registry.services.live.safeguard import VERSION_CHANGING_KINDS
 from registry.support.shortening import shorten
 from registry.telemetry.current import FEW_CALLS, Doubt, Reading
 
@@ -157,7 +159,7 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
         raise Http404("There is no environment.")
     period_name = _choose_period(request)
     period = PERIODS[period_name]
-    sla = ServiceLevels.model_validate(integration.in_force.document.get("sla", {}) if integration.in_force else {})
+    sla = _get_service_levels(integration, environment)
     series = history.load(integration, environment, period, compute_allowed_share(sla))
     values_by_time = series.values_by_time
     marks = _list_marks(integration, environment, since=min(values_by_time))
@@ -194,6 +196,13 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
     return render(request, "console/monitoring/chart_table.html", context)
 
 
+def _get_service_levels(integration: Integration, environment: Environment) -> ServiceLevels:
+    for release in integration.served:
+        if release["slug"] == environment.slug:
+            return subject.get_version(integration, release["version"]).record.sla
+    return integration.in_force.record.sla if integration.in_force else ServiceLevels()
+
+
 def _get_levels(sla: ServiceLevels) -> dict[str, float]:
     levels = {"error_percent": sla.error_rate_percent, "p99_ms": sla.latency_p99_ms}
     return {name: float(level) for name, level in levels.items() if level is not None}
@@ -201,13 +210,24 @@ def _get_levels(sla: ServiceLevels) -> dict[str, float]:
 
 def _list_marks(integration: Integration, environment: Environment, since: datetime) -> list[tuple[datetime, str, str]]:
     """Return the time, kind and label of the latest releases, overrides and alerts, newest first."""
-    releases = Release.objects.filter(integration=integration, environment=environment, released_at__gte=since)
-    marks = [
-        (release.released_at, "override" if release.override_id else "release", release.get_kind_display())
-        for release in shorten(releases.only("released_at", "kind", "override").order_by("-number"), MAX_MARKS, "marks")
-    ]
+    releases = Release.objects.filter(integration=integration, environment=environment).order_by("-number")
+    earlier_override = Q(pk__in=releases.filter(released_at__lt=since).values("pk")[:1], override__isnull=False)
+    releases = releases.filter(Q(released_at__gte=since) | earlier_override).select_related("revision", "override")
+    marks = []
+    for release in shorten(releases.defer("body", "revision__document"), MAX_MARKS, "marks"):
+        marks.append((release.released_at, "override" if release.override else "release", _label_release(release)))
     alerts = Alert.objects.filter(integration=integration, environment=environment, started_at__gte=since)
     starts = alerts.order_by("-started_at").values_list("started_at", "name")
     for started_at, name in shorten(starts, MAX_MARKS, "marks"):
         marks.append((started_at, "alert", f"Alert {name}"))
     return sorted(marks, reverse=True)
+
+
+def _label_release(release: Release) -> str:
+    if release.override and release.kind == Release.Kind.OVERRIDDEN:
+        return f"Override: {release.override.reason}"
+    if release.kind == Release.Kind.ROLLED_BACK:
+        return f"Rolled back to {release.revision.version}"
+    if release.kind in VERSION_CHANGING_KINDS:
+        return f"{release.revision.version} went live"
+    return release.get_kind_display()

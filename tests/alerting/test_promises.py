@@ -46,7 +46,9 @@ def signed(approved, provider, ann, sign):
         if base_url["environment"] == "production":
             base_url["url"] = provider.url
     name = f"orders.{secrets.token_hex(4)}"
-    document["topics"] = [{"name": name, "kind": "stream", "broker": "streams", "dead_letter": f"{name}.dead"}]
+    document["topics"] = [
+        {"name": name, "broker": "streams", "producer": "order-service", "dead_letter": f"{name}.dead"}
+    ]
     document["sla"]["availability_percent"] = "99"
     document["testing"] = {
         "environments": [{"name": "production", "purpose": "Synthetic monitoring", "trigger": "Every 5 minutes"}],

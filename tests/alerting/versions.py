@@ -49,7 +49,9 @@ def approve(document, ann, sign):
     draft = revisions.start_draft(Integration.objects.get(slug=SLUG), by=ann)
     document["overview"]["project"] = f"Step {draft.number}"
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    reasons = {finding.key: "It is a test." for finding in revisions.list_findings(draft)}
+    findings = revisions.list_findings(draft)
+    assert [finding.message for finding in findings if finding.severity == "error"] == []
+    reasons = {finding.key: "It is a test." for finding in findings}
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Next", justifications=reasons)
     sign(review)
     return Integration.objects.get(slug=SLUG).in_force

@@ -24,12 +24,12 @@ CHECKS = (
 INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
 """External people can't read all their evidence, so its absence would pass for a gap."""
 PLURALS = {
-    Kind.ALERT: "{} alerts are loaded and routed as signed",
-    Kind.SYNTHETIC_CHECK: "{} synthetic checks pass",
-    Kind.PACT: "{} pacts are verified",
-    Kind.SCENARIO: "{} test scenarios pass",
-    Kind.TOPIC: "{} topics exist as signed",
-    Kind.DEAD_LETTER_QUEUE: "{} dead-letter queues are watched",
+    Kind.ALERT: ("alerts", "are loaded and routed as signed"),
+    Kind.SYNTHETIC_CHECK: ("synthetic checks", "pass"),
+    Kind.PACT: ("pacts", "are verified"),
+    Kind.SCENARIO: ("test scenarios", "pass"),
+    Kind.TOPIC: ("topics", "exist as signed"),
+    Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "are watched"),
 }
 
 
@@ -58,7 +58,8 @@ def fold(promises: Iterable[Promise]) -> list[Promise]:
 def _combine(group: list[Promise]) -> Promise:
     first, *others = group
     if first.kind in PLURALS:
-        sentence = PLURALS[first.kind].format(len(group))
+        noun, predicate = PLURALS[first.kind]
+        sentence = f"{len(group)} {noun} {predicate}" if first.state == State.HOLDS else f"{len(group)} {noun}"
     else:
         sentence = ", ".join([first.sentence, *(promise.sentence.lower() for promise in others)])
     return replace(
