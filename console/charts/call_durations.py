@@ -115,8 +115,10 @@ def _draw(before: Contract, after: Contract, measured: list[CountedCalls], envir
         setting for setting in (TOTAL, ATTEMPT, READ) if list_values(before, setting) != list_values(after, setting)
     ]
     stated = [setting for setting in (TOTAL, ATTEMPT, READ) if any(list_values(after, setting))]
-    setting = (changed or stated or [TOTAL])[0]
     counted = min(measured, key=lambda own: own.environment != environment)
+    # The shortest timeout ends a call first.
+    policy = after.policy.for_environment(counted.environment)
+    setting = min(changed or stated or [TOTAL], key=lambda setting: get_timeout_ms(policy, setting) or math.inf)
     signed_ms, new_ms = (list_values(contract, setting)[measured.index(counted)] for contract in (before, after))
     marks = [("signed", "Signed", signed_ms), ("own", "In the code", counted.own_timeout_ms)]
     if new_ms != signed_ms:

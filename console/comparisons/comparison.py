@@ -12,6 +12,7 @@ from console.document.reading.assembling import draw_document
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels
 from registry.services.authoring.verdicts import apply_own_rules
+from registry.services.real_calls import withhold_praise
 
 MAX_CONSEQUENCES = 24
 """The number of consequences shown at first."""
@@ -59,7 +60,9 @@ class Comparison:
 
     @cached_property
     def _all_consequences(self) -> list[Consequence]:
-        return assess(self.view.before, self.view.record, self._unlisted_effects, matching=self.view.word_matching)
+        before, after = self.view.before, self.view.record
+        consequences = assess(before, after, self._unlisted_effects, matching=self.view.word_matching)
+        return withhold_praise(consequences, before, after)
 
     @property
     def consequences(self) -> BySubject:

@@ -26,6 +26,7 @@ from registry.design.writing.identities import Identities
 from registry.models import Environment
 from registry.models.contacts import Contact
 from registry.services.monitoring.promises.promise import Promise
+from registry.services.real_calls import withhold_praise
 from registry.services.word_matching import load_word_matching
 from registry.telemetry.estimates import Estimate
 
@@ -121,7 +122,8 @@ class DocumentView:
     def consequences_by_block(self) -> dict[str, list[Consequence]]:
         """Each stands beside the change that is nearest to its cause."""
         groups = defaultdict(list)
-        for consequence in assess(self.before, self.record, matching=self.word_matching) if self.before else ():
+        consequences = assess(self.before, self.record, matching=self.word_matching) if self.before else []
+        for consequence in withhold_praise(consequences, self.before, self.record):
             node = self.root.find_nearest(consequence.path)
             if not has_changes(node.find_block()):
                 outer = next(outer for outer in node.walk_up() if outer.change or outer.parent is None)

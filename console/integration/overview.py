@@ -23,6 +23,7 @@ from console.templatetags.formatting import describe_alert_state
 from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
+from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.exporters.topology import LiveState, render_topology_svg
 from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Person, Revision
 from registry.models.contacts import Contact, list_contacts
@@ -91,8 +92,11 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     contacts = _list_live_contacts(integration, environment, revision)
     topology = render_topology_svg(_name_todays_teams(live_record, contacts), live_state, system_names, team_names)
     observations = _describe_observations(integration, readings)
-    # Before the first approval, the measured calls are all that there is to show.
-    if request.GET.get("show") == "observed" or not integration.in_force:
+    # Until a timeout is signed, the measured calls propose one.
+    lacks_timeout = any(
+        contract.protocol in CALL_PROTOCOLS and not contract.policy.timeouts.total_ms for contract in record.contracts
+    )
+    if request.GET.get("show") == "observed" or not integration.in_force or lacks_timeout:
         observations |= _describe_traffic(integration, environment)
     if count := len(observations["differences"]):
         concerns.append(

@@ -26,6 +26,7 @@ from registry.design.record.field_names import name_field, rename_labels, spell_
 from registry.models import Alert, DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
+from registry.services.real_calls import describe_worst
 
 register = template.Library()
 
@@ -42,6 +43,7 @@ register.filter("section_title", labels.format_field)
 register.filter("redrive_title", redrive_progress.build_title)
 register.filter("own_differences", redrive_progress.list_own_differences)
 register.filter("receivers", format_receivers)
+register.filter("worst_effect", describe_worst)
 register.filter("shares", redrive_progress.draw_bar)
 
 # State: (color, shape)

@@ -1,14 +1,17 @@
 """What a change of a record would have done to real calls. Only pages show this: it is no finding."""
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
 
+from registry.design.diff import Consequence
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, Contract
 from registry.services.traffic import Traffic
-from registry.telemetry.call_effects import Change, ShorterTimeout, list_changes
+from registry.telemetry.call_effects import Change, Loss, ShorterTimeout, list_changes
 from registry.telemetry.counted_calls import CountedCalls
 
+SERIOUS_SHARE = 0.01
 NO_CALLS = "No calls were counted by an SDK, so the effect isn't known."
 NO_CALLS_THERE = "No calls were counted in the environments where this applies, so the effect isn't known."
 
@@ -19,6 +22,7 @@ class CallEffect:
     """Empty if the record has only one."""
     change: str
     sentence: str
+    losses: tuple[Loss, ...] = field(default=(), compare=False)
 
     def __str__(self) -> str:
         return f"{self.contract}: {self.change}. {self.sentence}".removeprefix(": ")
@@ -39,8 +43,45 @@ def list_effects(traffic: Traffic, old: DesignRecord | None, new: DesignRecord) 
         if before.policy != after.policy and (before.name or environments):
             name = str(after.name) if len(new.contracts) > 1 else ""
             for change, sentences in _describe(before, after, environments).items():
-                effects.append(CallEffect(name, change.title, " ".join(sentences)))
+                losses = tuple(_list_losses(change, before, after, environments))
+                effects.append(CallEffect(name, change.title, " ".join(sentences), losses))
     return list(dict.fromkeys(effects))
+
+
+def describe_worst(effects: Iterable[CallEffect]) -> str:
+    """Return the largest serious loss of the environment that is closest to production, or ""."""
+    candidates = []
+    for effect in effects:
+        for loss in effect.losses:
+            if loss.share >= SERIOUS_SHARE:
+                sentence = f"{effect.contract}: {loss.sentence}".removeprefix(": ")
+                candidates.append((tuple(loss.counted.distance), -loss.share, sentence))
+    return min(candidates)[-1] if candidates else ""
+
+
+def withhold_praise(consequences: list[Consequence], old: DesignRecord | None, new: DesignRecord) -> list[Consequence]:
+    """A shorter timeout shortens the wait by ending calls, so beside it nothing about the calls is marked as better."""
+    for before, after in pair_contracts(old, new):
+        for environment in _list_environments(before, after) if before.policy != after.policy else ():
+            if any(isinstance(change, ShorterTimeout) for change in list_changes(before, after, environment)):
+                return [_to_neutral(consequence) for consequence in consequences]
+    return consequences
+
+
+def _to_neutral(consequence: Consequence) -> Consequence:
+    is_praise = consequence.verdict == "better" and ".policy" in consequence.path
+    return replace(consequence, verdict="neutral") if is_praise else consequence
+
+
+def _list_losses(change: Change, before: Contract, after: Contract, environments: list[CountedCalls]) -> Iterator[Loss]:
+    for counted in environments:
+        if change in list_changes(before, after, counted.environment) and (loss := change.find_loss(counted)):
+            yield loss
+
+
+def _list_environments(before: Contract, after: Contract) -> list[str]:
+    own_policies = (*before.policy.environments, *after.policy.environments)
+    return ["", *(own.environment or "" for own in own_policies)]
 
 
 def _describe(before: Contract, after: Contract, environments: list[CountedCalls]) -> dict[Change, list[str]]:
@@ -54,8 +95,7 @@ def _describe(before: Contract, after: Contract, environments: list[CountedCalls
         if change.advice:
             own_sentences.append(change.advice)
     has_counts = any(not counted.is_telemetry for counted in environments)
-    own_policies = (*before.policy.environments, *after.policy.environments)
-    for environment in ("", *(own.environment or "" for own in own_policies)):
+    for environment in _list_environments(before, after):
         for change in list_changes(before, after, environment):
             sentences.setdefault(change, [NO_CALLS_THERE if has_counts else NO_CALLS])
     return sentences

@@ -23,12 +23,36 @@ _LIMITS = {
 
 
 @dataclass(frozen=True, slots=True)
+class Loss:
+    """The successful calls of one environment that a change would have ended, at least and at most."""
+
+    counted: CountedCalls
+    fewest: int
+    most: int
+    outcome: str
+
+    @property
+    def share(self) -> float:
+        return min(self.most / max(self.counted.calls, 1), 1)
+
+    @property
+    def sentence(self) -> str:
+        percent = math.ceil(round(100 * self.share, 6))
+        is_exact = 100 * self.fewest == percent * self.counted.calls
+        figure = f"{percent} %" if is_exact else f"Up to {percent} %"
+        return f"{figure} of {self.counted.environment_name}'s calls would have {self.outcome}."
+
+
+@dataclass(frozen=True, slots=True)
 class Change:
     title: str
     advice: ClassVar[str] = ""
 
     def describe_effect(self, counted: CountedCalls) -> str:
         raise NotImplementedError
+
+    def find_loss(self, counted: CountedCalls) -> Loss | None:
+        return None
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +61,7 @@ class ShorterTimeout(Change):
     is_whole_call: bool
     applies_to_all: bool
     includes_body: bool
+    is_for_connecting: bool
 
     def describe_effect(self, counted: CountedCalls) -> str:
         slower = counted.describe_lost(
@@ -44,6 +69,11 @@ class ShorterTimeout(Change):
         )
         doubts = counted.list_doubts(self.limit_ms) if self.includes_body else []
         return " ".join([f"{counted.span}, {slower}.", *doubts])
+
+    def find_loss(self, counted: CountedCalls) -> Loss | None:
+        """The counts can't tell how long connecting took, so that timeout only has its sentence."""
+        lost = counted.count_lost(self.limit_ms, is_whole_call=self.is_whole_call, applies_to_all=self.applies_to_all)
+        return None if self.is_for_connecting else Loss(counted, *lost, "timed out")
 
 
 class FirstTimeout(ShorterTimeout):
@@ -70,11 +100,15 @@ class LongerTimeout(Change):
 class FewerRetries(Change):
     kept_retries: int
 
-    def describe_effect(self, counted: CountedCalls) -> str:
+    def find_loss(self, counted: CountedCalls) -> Loss:
         """Each call that would be lost made more retries than are kept."""
         most = min(
             counted.retries // (self.kept_retries + 1), counted.rescued + counted.mixed_calls - counted.mixed_failures
         )
+        return Loss(counted, 0, most, "failed")
+
+    def describe_effect(self, counted: CountedCalls) -> str:
+        most = self.find_loss(counted).most
         retries = "a retry"
         if self.kept_retries:
             retries = f"more than {format_count(self.kept_retries, 'retry', 'retries')}"
@@ -133,16 +167,26 @@ def _compare_calls(before: Policy, after: Policy, *, applies_to_all: bool) -> It
         if old_ms == new_ms:
             continue
         is_whole_call, includes_body = name == "total_ms", name in ("total_ms", "attempt_timeout_ms")
+        is_for_connecting = name == "connect_ms"
         if old_ms is None:
-            yield FirstTimeout(f"A first {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body)
+            yield FirstTimeout(
+                f"A first {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body, is_for_connecting
+            )
         elif _is_lower(new_ms, old_ms):
-            yield ShorterTimeout(f"A shorter {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body)
+            yield ShorterTimeout(
+                f"A shorter {label} timeout", new_ms, is_whole_call, applies_to_all, includes_body, is_for_connecting
+            )
         elif new_ms:
             yield LongerTimeout(f"A longer {label} timeout", old_ms)
         elif _is_lower(FALLBACK_TIMEOUTS_MS.get(name), old_ms):
             title = f"The SDKs' own {label} timeout, in the mode full"
             yield ShorterTimeout(
-                title, FALLBACK_TIMEOUTS_MS[name], is_whole_call, applies_to_all=False, includes_body=includes_body
+                title,
+                FALLBACK_TIMEOUTS_MS[name],
+                is_whole_call,
+                applies_to_all=False,
+                includes_body=includes_body,
+                is_for_connecting=is_for_connecting,
             )
         else:
             yield LongerTimeout(f"No {label} timeout", old_ms)
