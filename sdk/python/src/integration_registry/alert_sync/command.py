@@ -37,11 +37,11 @@ def add_options(command: argparse.ArgumentParser) -> None:
     add("--every", type=int, default=0, metavar="SECONDS", help="keep running, and repeat at this interval")
 
 
-def run(origin: str, token: str, options: argparse.Namespace) -> int:
+def run(origin: str, read_token: Callable[[], str], options: argparse.Namespace) -> int:
     if not options.rules_file and not options.alertmanager_file:
         print("Name --rules-file, --alertmanager-file or both.", file=sys.stderr)
         return 2
-    synchronizer = Synchronizer(origin, token, options)
+    synchronizer = Synchronizer(origin, read_token, options)
     last_outcome = None
     with suppress(KeyboardInterrupt):
         while True:
@@ -84,10 +84,7 @@ class Downloads:
 
 
 class Synchronizer:
-    def __init__(self, origin: str, token: str, options: argparse.Namespace) -> None:
-        def read_token() -> str:
-            return options.token_file.read_text(encoding="utf-8").strip() if options.token_file else token
-
+    def __init__(self, origin: str, read_token: Callable[[], str], options: argparse.Namespace) -> None:
         self.options = options
         self.downloads = Downloads(origin, read_token, options.environment)
 

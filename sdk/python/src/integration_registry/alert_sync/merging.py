@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ruamel.yaml import YAML, YAMLError
+from ruamel.yaml import YAML
+from ruamel.yaml.error import YAMLError
 
 from .installing import SyncError
 
@@ -47,7 +48,7 @@ class Merger:
         if root.get("routes") is None:
             root["routes"] = []
         routes = root["routes"]
-        old_names = set()
+        old_names: set[str] = set()
         for position in reversed(range(len(routes))):
             if _is_from_registry(routes[position]):
                 old_names.update(_list_receiver_names(routes[position]))
