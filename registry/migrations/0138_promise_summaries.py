@@ -5,24 +5,37 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-
     dependencies = [
-        ('registry', '0137_lasting_results'),
+        ("registry", "0137_lasting_results"),
     ]
 
     operations = [
         migrations.CreateModel(
-            name='PromiseSummary',
+            name="PromiseSummary",
             fields=[
-                ('id', models.BigAutoField(auto_created=True, primary_key=True, serialize=False, verbose_name='ID')),
-                ('checked_at', models.DateTimeField(db_index=True)),
-                ('gaps', models.JSONField()),
-                ('rank', models.PositiveSmallIntegerField()),
-                ('missing_connections', models.JSONField()),
-                ('integration', models.OneToOneField(on_delete=django.db.models.deletion.CASCADE, related_name='promise_summary', to='registry.integration')),
+                ("id", models.BigAutoField(auto_created=True, primary_key=True, serialize=False, verbose_name="ID")),
+                ("checked_at", models.DateTimeField(db_index=True)),
+                ("gaps", models.JSONField()),
+                ("rank", models.PositiveSmallIntegerField()),
+                ("missing_connections", models.JSONField()),
+                (
+                    "integration",
+                    models.OneToOneField(
+                        on_delete=django.db.models.deletion.CASCADE,
+                        related_name="promise_summary",
+                        to="registry.integration",
+                    ),
+                ),
             ],
             options={
-                'indexes': [models.Index(fields=['rank', 'id'], name='promise_summary_by_rank'), models.Index(condition=models.Q(('missing_connections', {}), _negated=True), fields=['-checked_at'], name='promise_summary_unconnected')],
+                "indexes": [
+                    models.Index(fields=["rank", "id"], name="promise_summary_by_rank"),
+                    models.Index(
+                        condition=models.Q(("missing_connections", {}), _negated=True),
+                        fields=["-checked_at"],
+                        name="promise_summary_unconnected",
+                    ),
+                ],
             },
         ),
     ]

@@ -57,7 +57,7 @@ class Monitoring:
         if name == "alertmanager":
             find_program("amtool")
             self.processes[name] = alerting.start_alertmanager(
-                alerting.find_alertmanager(), self.routes_file, port, log
+                str(alerting.find_alertmanager()), self.routes_file, port, log
             )
             return
         command = [find_program(name), f"--config.file={self.folder}/prometheus.yml", "--web.enable-lifecycle"]

@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.formats.monitoring.proof_rules import TEST_LABEL
 from registry.formats.monitoring.routing_tree import parse_routes
 from registry.models import Alert, Alertmanager, AlertTest, Environment, Event
-from registry.services.live import release_checks, releases
+from registry.services.live import release_checks
 from registry.services.monitoring import alerts
 from registry.services.monitoring.alerting import alert_tests, alertmanager_reading, connections, upgrade
 from registry.services.monitoring.server_access import Access
@@ -84,9 +84,9 @@ def test_only_a_reported_real_alert_stops_or_rolls_back_a_release(server, produc
     assert release_checks.is_possible(release_checks.check_release(revision.integration, revision, production))
     alerts.receive([replace(report, fingerprint="f3", name="IntegrationDataMissing")], by=oncall)
     assert not Alert.objects.against_releases()
-    assert releases.get_in_force(revision.integration, production).revision == revision
+    assert revision.integration.releases.filter(environment=production).latest("number").revision == revision
     alerts.receive([report], by=oncall)
-    assert releases.get_in_force(revision.integration, production).revision.version == "1.0"
+    assert revision.integration.releases.filter(environment=production).latest("number").revision.version == "1.0"
     assert Alert.objects.filter(fingerprint="f1").count() == 1
 
 

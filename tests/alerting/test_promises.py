@@ -3,6 +3,7 @@
 import secrets
 from datetime import timedelta
 from ipaddress import ip_network
+from typing import Any
 
 import httpx
 import pytest
@@ -14,7 +15,7 @@ from sdk_contract.provider import Provider, Reply
 from registry.dead_letters.connecting import depths, topic_settings
 from registry.models import Integration, Person, to_version
 from registry.services.accounts import tokens
-from registry.services.live import overrides, releases
+from registry.services.live import overrides
 from registry.services.live.instances import Counters
 from registry.services.monitoring import sampling, scenario_results, synthetic_checks, synthetic_runs
 from registry.services.monitoring.promises import summaries
@@ -74,7 +75,8 @@ def test_each_broken_part_changes_exactly_its_promises(
 ):
     integration, [topic] = signed.integration, signed.record.topics
     assert set(find_gaps(production)) == KINDS
-    clock, read_clock = {"ahead": timedelta(), "calls": 0}, timezone.now
+    clock: dict[str, Any] = {"ahead": timedelta(), "calls": 0}
+    read_clock = timezone.now
     monkeypatch.setattr(timezone, "now", lambda: read_clock() + clock["ahead"])
 
     def report_result(outcome):
@@ -87,7 +89,8 @@ def test_each_broken_part_changes_exactly_its_promises(
             calls = clock["calls"] = clock["calls"] + 1_000
             counters = {CONTRACT: Counters(calls, failures, latency=(calls, *[0] * 13))}
             send_report(
-                release=releases.get_in_force(integration, production).number - releases_behind, counters=counters
+                release=integration.releases.filter(environment=production).latest("number").number - releases_behind,
+                counters=counters,
             )
         if has_worker:
             sampling.sample()

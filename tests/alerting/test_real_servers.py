@@ -33,11 +33,12 @@ def read_page(monitoring, oncall):
 
 
 def find_breaker_row(page):
-    return re.search(r"IntegrationCircuitOpen Critical (.*?) Error rate above", page)[1]
+    return re.findall(r"IntegrationCircuitOpen Critical (.*?) Error rate above", page)[0]
 
 
 def check_release(environment):
     integration = Integration.objects.get()
+    assert integration.in_force is not None
     checks = release_checks.check_release(integration, integration.in_force, environment)
     return next(check.state for check in checks if check.name == "alerts")
 

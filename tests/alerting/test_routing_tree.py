@@ -3,6 +3,7 @@
 import json
 import random
 import signal
+from typing import Any
 
 import httpx
 import pytest
@@ -36,9 +37,9 @@ def draw_route(draw, depth):
 def test_generated_trees_give_the_receivers_of_alertmanager(tmp_path):
     find_program("amtool")
     draw, file, port = random.Random(1), tmp_path / "routes.yml", find_free_port()
-    config = {"route": {"receiver": RECEIVERS[0]}, "receivers": [{"name": name} for name in RECEIVERS]}
+    config: dict[str, Any] = {"route": {"receiver": RECEIVERS[0]}, "receivers": [{"name": name} for name in RECEIVERS]}
     file.write_text(json.dumps(config))
-    process = alerting.start_alertmanager(alerting.find_alertmanager(), file, port, tmp_path / "alertmanager.log")
+    process = alerting.start_alertmanager(str(alerting.find_alertmanager()), file, port, tmp_path / "alertmanager.log")
     try:
         with httpx.Client(base_url=f"http://127.0.0.1:{port}") as client:
             sent = [{"labels": {label: draw.choice(texts) for label, texts in VALUES.items()}} for _ in range(40)]

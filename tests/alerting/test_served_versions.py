@@ -3,6 +3,7 @@
 import json
 import random
 import subprocess
+from typing import Any
 
 import pytest
 import yaml
@@ -25,7 +26,9 @@ FAILED_PERCENT = 25
 
 
 def render(name, environment="", **options):
-    return "".join(monitoring.find(name).write(designs.iter_subjects("", environment, **options)))
+    rendering = monitoring.find(name)
+    assert rendering is not None
+    return "".join(rendering.write(designs.iter_subjects("", environment, **options)))
 
 
 def ask_amtool(folder, labels):
@@ -43,12 +46,13 @@ def test_an_outage_reaches_the_teams_of_the_served_versions(tmp_path, seed):
         for version in ("1.0", "1.1", "1.2")
     }
     records = {version: DesignRecord.model_validate(design.build_document()) for version, design in by_version.items()}
-    served, expected, inputs = [], [], []
+    served: list[ServedVersion] = []
+    expected, inputs = [], []
     for place in tools.PLACES:
         live = sorted(draw.sample(list(by_version), draw.choice([0, 1, 1, 2])))
         served += (ServedVersion(place.slug, version, records[version], version != live[0]) for version in live)
         first, *rolled_out = live or ["1.2"]
-        applying = [(by_version[first], {})]
+        applying: list[tuple[Any, dict[str, str]]] = [(by_version[first], {})]
         applying += [(by_version[new], {"rollout": new}) for new in rolled_out if by_version[new] != by_version[first]]
         for design, labels in applying:
             if design.error_team and design.error_percent < FAILED_PERCENT:

@@ -28,7 +28,7 @@ class Broker:
     def publish(self, pair, success, days_ago=0):
         at = timezone.now() - timedelta(days=days_ago)
         consumer, provider = ({"name": name, "version": {"number": "7", "branch": "main"}} for name in pair)
-        verification = {"success": success, "verifiedAt": at.isoformat()}
+        verification: dict[str, object] | None = {"success": success, "verifiedAt": at.isoformat()}
         if success is None:
             provider["version"] = verification = None
         self.rows[pair] = {
