@@ -12,7 +12,7 @@ from registry.services.monitoring.promises.summaries import BATCH, RANKS
 
 LOOKS = {
     State.FAILS: (LATE, "error", "Fails"),
-    State.NOT_SET_UP: (DUE, "outline", "Not set up"),
+    State.NOT_SET_UP: (NEWS, "outline", "Not set up"),
     State.NOT_KNOWN: (NEWS, "dashed", "Not known"),
 }
 
@@ -46,7 +46,7 @@ def describe_missing_connections(summaries: QuerySet[PromiseSummary]) -> Iterato
     latest = summaries.exclude(missing_connections={}).order_by("-checked_at")
     for missing in latest.values_list("missing_connections", flat=True)[:BATCH]:
         steps |= missing
-    for title, (label, path) in sorted(steps.items()):
+    for title, (_, path) in sorted(steps.items()):
         yield ActionRow(
-            DUE, None, "", "outline", title, "", "This concerns every record that relies on it.", path, label
+            DUE, None, "", "outline", title, "", "This concerns every record that relies on it.", path, "Set up"
         )

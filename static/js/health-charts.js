@@ -136,7 +136,7 @@
     const y = isInside ? plot.valToPos(level, "y", true) : top;
     if (isInside) drawLine(plot, ["--ink-faint", [6, 4]], [left, y], [left + width, y]);
     const label = `${isInside ? "" : "↑ "}Service level ${formatTick(level, unit)}`;
-    drawText(plot, label, left + width, y - 2 * devicePixelRatio, "right");
+    drawText(plot, label, left + 4 * devicePixelRatio, y - 2 * devicePixelRatio, "left");
   }
 
   function formatTick(tick, unit) {

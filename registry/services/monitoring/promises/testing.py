@@ -23,7 +23,7 @@ def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: dateti
             contract.name for contract in record.contracts if contract.name and list_environments(contract, [slug])
         ]
     for name in dict.fromkeys(names):
-        sentence = f"{name} is checked: {get_trigger(record, slug).lower()}"
+        sentence = f"Synthetic check of {name}, {get_trigger(record, slug).lower()}"
         promise = partial(Promise, Kind.SYNTHETIC_CHECK, "testing.environments", sentence)
         check = evidence.checks.get(name)
         if check is None:
@@ -59,12 +59,10 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
     promises = {}
     # A pact can have a result although the record names no broker. Scenarios replace their entries below.
     for title in (*pact.list_titles(record), *evidence.results):
-        promises[title] = partial(Promise, Kind.PACT, "testing.pact", f"{title} is verified")
+        promises[title] = partial(Promise, Kind.PACT, "testing.pact", title)
     for scenario in record.testing.scenarios:
         if scenario.title:
-            promises[scenario.title] = partial(
-                Promise, Kind.SCENARIO, "testing.scenarios", f"“{scenario.title}” passes"
-            )
+            promises[scenario.title] = partial(Promise, Kind.SCENARIO, "testing.scenarios", f"Test “{scenario.title}”")
     report = Step("Report from CI", evidence.build_path("report-results"))
     details = Step("See the results", report.path)
     for title, promise in promises.items():

@@ -28,7 +28,7 @@ def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
 
 
 def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
-    promise = partial(Promise, Kind.TOPIC, "topics", f"{topic.name} exists as signed")
+    promise = partial(Promise, Kind.TOPIC, "topics", f"Topic {topic.name}")
     if not topic.broker:
         return promise(
             State.NOT_SET_UP,
@@ -56,7 +56,7 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
 
 
 def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
-    promise = partial(Promise, Kind.DEAD_LETTER_QUEUE, "topics", f"Dead letters in {topic.dead_letter} are watched")
+    promise = partial(Promise, Kind.DEAD_LETTER_QUEUE, "topics", f"Dead-letter queue {topic.dead_letter}")
     source = next((source for source in evidence.sources if _is_source_of(source, topic, evidence)), None)
     if source is None and topic.broker and topic.broker not in evidence.brokers:
         return _describe_missing_broker(promise, topic)
