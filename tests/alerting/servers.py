@@ -80,12 +80,12 @@ class Monitoring:
         servers.connect(environment, servers.Connection(self.urls["prometheus"], label_filter='job="calls"'), by=by)
         connections.connect(environment, Access(self.urls["alertmanager"] + "/#/alerts"), by=by)
 
-    def sync(self, *options):
+    def sync(self, *options, has_token_file=True):
         urls = [f"--{name}-url={url}" for name, url in self.urls.items()]
         files = [f"--rules-file={self.rules_file}", f"--alertmanager-file={self.routes_file}"]
-        return main(
-            ["sync-alerts", f"--url={self.registry_url}", f"--token-file={self.folder}/token", *urls, *files, *options]
-        )
+        if has_token_file:
+            files.append(f"--token-file={self.folder}/token")
+        return main(["sync-alerts", f"--url={self.registry_url}", *urls, *files, *options])
 
     def read(self):
         for reading in (rule_reading, alertmanager_reading):

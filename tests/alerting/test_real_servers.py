@@ -76,6 +76,13 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     assert (check_release(production), Alert.objects.count(), monitoring.list_teams("resolved")) == ("passed", 1, set())
 
 
+def test_the_command_takes_its_token_from_the_environment(monitoring, monkeypatch, capsys):
+    monkeypatch.setenv("REGISTRY_TOKEN", (monitoring.folder / "token").read_text())
+    assert monitoring.sync(has_token_file=False) == 1
+    assert "write the token to" in capsys.readouterr().err
+    assert "IntegrationCircuitOpen" in monitoring.rules_file.read_text()
+
+
 def test_the_command_keeps_other_routes_and_restores_the_last_good_files(
     monitoring, read_page, production, ada, ann, sign, capsys
 ):
