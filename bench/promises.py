@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import extract_commit, measure_in_turns, start_visitor
+from bench.pages.visitors import fill_with_commit, measure_in_turns, start_visitor
 
 RELEASE_0_8 = "7daa370d"
 GOAL = 1.2
@@ -40,10 +40,10 @@ for path in sys.stdin:
 
 def compare(rounds: int) -> dict[str, float]:
     with deploy() as site:
-        site.fill()
+        old_code = fill_with_commit(site, RELEASE_0_8)
         site.run("manage.py", "shell", "--no-imports", "-c", PREPARE)
         with (
-            start_visitor(site, MEASURE, extract_commit(site, RELEASE_0_8)) as old,
+            start_visitor(site, MEASURE, old_code) as old,
             start_visitor(site, MEASURE) as new,
         ):
             return {name: measure_in_turns((old, path), (new, path), rounds)[1] for name, path in PAGES.items()}

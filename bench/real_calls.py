@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import RELEASE_0_7, extract_commit, measure_in_turns, start_visitor
+from bench.pages.visitors import RELEASE_0_7, fill_with_commit, measure_in_turns, start_visitor
 
 GOAL = 1.2
 TASKS = {"a review with fewer retries": "review", "one report": "1", "100 reports at once": "100"}
@@ -60,10 +60,10 @@ for calls, task in enumerate(sys.stdin, 1):
 
 def compare(rounds: int) -> dict[str, float]:
     with deploy() as site:
-        site.fill()
+        old_code = fill_with_commit(site, RELEASE_0_7)
         site.run("manage.py", "shell", "--no-imports", "-c", SUBMIT)
         with (
-            start_visitor(site, OLD_COUNTERS + MEASURE, extract_commit(site, RELEASE_0_7)) as plain,
+            start_visitor(site, OLD_COUNTERS + MEASURE, old_code) as plain,
             start_visitor(site, NEW_COUNTERS + MEASURE) as counting,
         ):
             return {name: measure_in_turns((plain, task), (counting, task), rounds)[1] for name, task in TASKS.items()}

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import RELEASE_0_7, extract_commit, measure_in_turns, start_visitor
+from bench.pages.visitors import RELEASE_0_7, fill_with_commit, measure_in_turns, start_visitor
 
 GOAL = 1.2
 STEPS = """
@@ -31,8 +31,8 @@ for step in sys.stdin:
 
 def compare(commit: str, rounds: int) -> list[float]:
     with deploy() as site:
-        site.fill()
-        with start_visitor(site, STEPS, extract_commit(site, commit)) as old, start_visitor(site, STEPS) as new:
+        old_code = fill_with_commit(site, commit)
+        with start_visitor(site, STEPS, old_code) as old, start_visitor(site, STEPS) as new:
             return [measure_in_turns((old, step), (new, step), rounds)[1] for step in ("promotion", "override")]
 
 

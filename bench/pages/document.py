@@ -7,8 +7,7 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import extract_commit, measure_in_turns, start_visitor, visit_demo
-from server.places import PROJECT
+from bench.pages.visitors import fill_with_commit, measure_in_turns, start_visitor, visit_demo
 
 AGAINST_SMALL_RECORD = {
     "an edit with ten contracts, against one": ("edit 1", "edit 10", 1.5),
@@ -23,8 +22,8 @@ def format_row(name: str, cost: str, ratio: float, goal: float) -> str:
 
 def compare_with_commit(script: str, commit: str, rounds: int) -> None:
     with deploy() as site:
-        site.fill(PROJECT)
-        with start_visitor(site, script, extract_commit(site, commit)) as old, start_visitor(site, script) as new:
+        old_code = fill_with_commit(site, commit)
+        with start_visitor(site, script, old_code) as old, start_visitor(site, script) as new:
             for task in ("read usual", "read 42", "edit 1", "edit 10", "read approved"):
                 seconds, ratio = measure_in_turns((old, task), (new, task), rounds)
                 print(f"{task}: {seconds * 1000:.0f} ms, {ratio:.2f} times {commit}")

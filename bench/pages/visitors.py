@@ -41,6 +41,15 @@ def extract_commit(site: Deployment, commit: str) -> Path:
     return site.home / "old"
 
 
+def fill_with_commit(site: Deployment, commit: str) -> Path:
+    """Load the demo of an earlier commit, which can't read newer records, and upgrade. Return that commit's code."""
+    code = extract_commit(site, commit)
+    site.fill(code)
+    for command in ("migrate", "grant_app_role"):
+        site.run("manage.py", command)
+    return code
+
+
 def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds: int) -> tuple[float, float]:
     """Return the second's time, and its ratio to the first's. The machine's speed changes within seconds."""
     pairs = [[visit(task) for visit, task in (first, second)] for _ in range(WARM_UP_ROUNDS + rounds)]
