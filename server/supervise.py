@@ -295,6 +295,8 @@ def run_own_servers() -> Iterator[None]:
 
 def stop_on_signals() -> None:
     def interrupt(number: int, frame: FrameType | None) -> None:
+        # Make passes on a signal that the whole group got. The second one would interrupt the stopping.
+        ignore_signals()
         raise KeyboardInterrupt
 
     for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):

@@ -160,3 +160,17 @@ def test_backup_of_a_stopped_registry_is_restored_into_a_new_folder(registry: Re
     assert "UTC are restored" in run_command(new_state, "restore", backup, "--drill")
     assert "PostgreSQL (DATABASE_URL)" not in run_command(new_state, "raise_epoch", "--by", "nobody")
     assert not [command for _, command, marks in iter_processes() if str(new_state) in marks]
+
+
+def test_a_second_signal_does_not_interrupt_the_stopping() -> None:
+    script = """
+import signal
+from server.supervise import stop_on_signals
+stop_on_signals()
+try:
+    signal.raise_signal(signal.SIGTERM)
+except KeyboardInterrupt:
+    signal.raise_signal(signal.SIGTERM)
+    print("stopped")
+"""
+    assert subprocess.check_output([sys.executable, "-c", script], cwd=PROJECT, text=True) == "stopped\n"
