@@ -57,6 +57,7 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
         "version": served.version,
         "rows": [(state, is_production and alert_tests.can_be_tested(state)) for state in states],
         "reasons": list(dict.fromkeys(state.verdict.reason for state in states if state.verdict.reason)),
+        "alertmanager": evidence.servers.alertmanager,
         "read_at": states[0].read_at,
         "unsigned_count": count_unsigned_alerts(states, environment, evidence),
         "left_out": plan.left_out + plan.unrouted,

@@ -132,7 +132,7 @@ def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
     if 0 < caller.opened_s < release.released_at.timestamp():
         began_before = False
     may_be_cause = caller.is_forced_open or began_before or _hits_own_limit(caller)
-    url = reverse("override", args=[caller.integration.slug, release.override_id])
+    url = reverse("override", args=[caller.integration.slug, release.override_id], fragment="end")
     yield Action("End override", url, effect, caller, comes_first=may_be_cause)
 
 

@@ -151,6 +151,8 @@ PAGES = {
     "live": "/integrations/orders-to-payments/live/",
     "live-none": "/integrations/delivery-slots/live/",
     "monitoring": "/integrations/orders-to-payments/?show=checks",
+    "alerts": "/integrations/orders-to-payments/alerts/",
+    "alerts-set-up": "/alerts/set-up/",
     "problems": "/problems/",
     "test-results": "/integrations/orders-to-payments/test-results/",
     "monitoring-none": "/integrations/delivery-slots/?show=checks",

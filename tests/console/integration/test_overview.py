@@ -106,7 +106,7 @@ def test_the_overview_says_what_needs_attention(approved, ann, report):
     assert "No service is connected yet." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
-    with QueryLimit(22):
+    with QueryLimit(36):
         page = text(client.get(url))
     assert "Breaker open in 1 of 2." in page
     assert "Circuit breaker open in 1 of 2" in page

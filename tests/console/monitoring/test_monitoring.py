@@ -19,7 +19,9 @@ def test_the_old_address_leads_to_checks_and_files(approved: Integration, client
     response = client.get(reverse("monitoring", args=[approved.slug]), follow=True)
     assert response.redirect_chain == [(f"{PAGE}#checks", 302)]
     assert "Unknown" not in text(response)
-    page = response.content.decode()
+    alerts_url = reverse("integration-alerts", args=[approved.slug])
+    assert f'href="{alerts_url}' in response.content.decode()
+    page = client.get(alerts_url).content.decode()
     for rendering in RENDERINGS:
         url = f"/api/v1/integrations/orders-to-payments/monitoring/{rendering.name}"
         assert f'href="{url}"' in page
@@ -42,13 +44,10 @@ def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog,
     assert "Nothing is measured in Local and Production." in part
 
 
-def test_a_browser_loads_the_checks_separately(approved: Integration, ann: Person) -> None:
-    overview = sign_in(ann).get(reverse("integration", args=[approved.slug]))
-    assert f'hx-get="{PAGE}"' in overview.content.decode()
-    assert "Files for monitoring tools" not in text(overview)
-    part = sign_in(ann).get(PAGE, headers={"HX-Request": "true", "HX-Target": "monitoring"}).content.decode()
-    assert "Files for monitoring tools" in part
-    assert "<main" not in part
+def test_the_checks_are_one_click_away(approved: Integration, ann: Person) -> None:
+    overview = sign_in(ann).get(reverse("integration", args=[approved.slug])).content.decode()
+    assert "show=checks#checks" in overview and 'id="checks"' not in overview
+    assert 'id="checks"' in sign_in(ann).get(PAGE).content.decode()
 
 
 def test_a_design_that_is_not_approved_has_no_alerts(draft: object, client: Client, mallory: Person) -> None:

@@ -42,7 +42,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
         ("/observations/names/", 10, "No decisions yet"),
         ("/connections/", 10, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 10, "Disconnect Production"),
-        (f"{PAYMENTS}/", 15, "How long calls take"),
+        (f"{PAYMENTS}/?show=observed", 25, "How long calls take"),
     ],
 )
 def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, expected):

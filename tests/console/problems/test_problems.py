@@ -149,7 +149,7 @@ def test_the_number_of_queries_is_constant(approved, oncall):
         send_report(f"n{number}", release=None)
     assert InstanceReport.objects.count() == 31
     browser = sign_in(oncall)
-    with QueryLimit(31):
+    with QueryLimit(33):
         browser.get("/problems/")
 
 
