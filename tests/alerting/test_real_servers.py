@@ -4,7 +4,10 @@ import random
 import re
 import time
 
+import httpx
 import pytest
+import yaml
+from integration_registry.alert_sync.merging import Merger
 
 from registry.models import Alert, Event, Integration, Release
 from registry.services.accounts import tokens
@@ -75,6 +78,43 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     report_breaker("closed")
     wait_for(lambda: "Firing" not in read_page())
     assert (check_release(production), Alert.objects.count(), monitoring.list_teams("resolved")) == ("passed", 1, set())
+
+
+def test_a_rule_that_someone_edited_or_removed_is_not_loaded(monitoring, read_page, production, ada):
+    def load_rules(groups):
+        monitoring.rules_file.write_text(yaml.safe_dump({"groups": groups}))
+        httpx.post(monitoring.urls["prometheus"] + "/-/reload").raise_for_status()
+
+    monitoring.connect(production, ada)
+    assert monitoring.sync() == 0
+    wait_for(lambda: "Goes to" in find_breaker_row(read_page()))
+    assert "Not loaded" not in read_page()
+    [group] = yaml.safe_load(monitoring.rules_file.read_text())["groups"]
+    [breaker] = [rule for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"]
+    others = [rule for rule in group["rules"] if rule is not breaker]
+    for edited in (
+        [],
+        [breaker | {"for": "5h"}],
+        [breaker | {"expr": breaker["expr"].replace("== 1", "== 9")}],
+        [breaker | {"labels": breaker["labels"] | {"severity": "low"}}],
+    ):
+        load_rules([group | {"rules": others + edited}])
+        page = read_page()
+        assert "Not loaded" in find_breaker_row(page) and page.count("Not loaded") == 1, edited
+    load_rules([])
+    assert "Loaded" not in read_page()
+
+
+def test_a_receiver_whose_secret_was_removed_is_reported(tmp_path):
+    receiver = {"name": "pager", "pagerduty_configs": [{"routing_key_file": "/etc/pager"}]}
+    fetched = yaml.safe_dump({"route": {"routes": []}, "receivers": [receiver]})
+    merger = Merger(tmp_path, None, has_url_files=True)
+    (tmp_path / "pager").write_text("key")
+    merged = merger.merge(OWN_FILE, fetched)
+    assert "routing_key_file" in merged and not merger.problems
+    (tmp_path / "pager").unlink()
+    assert "routing_key_file" not in merger.merge(merged, fetched)
+    assert merger.problems == [f'"pager" gets no alerts: write its routing key to {tmp_path}/pager.']
 
 
 def test_the_command_takes_its_token_from_the_environment(monitoring, monkeypatch, capsys):

@@ -40,9 +40,10 @@ def render_group(subject: Subject) -> Iterator[str]:
     if sources := describe_sources(subject):
         yield format_comment(f"Calls come from: {sources}. Only an SDK reports circuit breakers.", "  ")
     rules = _list_recording_rules(subject, variants)
-    for variant in variants:
-        rules += (_build_alert_rule(variant, alert) for alert in variant.alerts)
-    rules += list_proof_rules(subject, variants)
+    alert_rules = [[_build_alert_rule(variant, alert) for alert in variant.alerts] for variant in variants]
+    for variant_rules in alert_rules:
+        rules += variant_rules
+    rules += list_proof_rules(subject, variants, alert_rules)
     yield f'  - name: "{subject.slug}"\n    rules:\n'
     yield dump_yaml(rules, "      ")
 

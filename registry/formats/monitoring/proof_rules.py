@@ -1,7 +1,8 @@
 """The rules that prove the others: series that say what is loaded, and the rule of test alerts."""
 
 import hashlib
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from registry.design.alerts.signals import CUSTOM
@@ -17,19 +18,35 @@ TEST_LABEL = "registry_test"
 TEST_LABELS = ("integration", "environment", "metric", "severity", "team", TEST_LABEL)
 TEST_ALERT = CUSTOM.alert
 """Released routes only match the names that they know."""
+PROOF_LABELS = {"__name__", "integration", "only_in", "rollout", "rules_of", "hashes", "outlines", "telemetry_hash"}
+_COMPARISON = re.compile(r"([<>]=?|[=!]=) *(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 
 
-def list_proof_rules(subject: Subject, variants: Sequence[Variant]) -> Iterator[dict[str, Any]]:
-    for variant in variants:
+def list_proof_rules(
+    subject: Subject, variants: Sequence[Variant], alert_rules: Sequence[Sequence[dict[str, Any]]]
+) -> Iterator[dict[str, Any]]:
+    """`alert_rules` has the rules of each variant's alerts."""
+    for variant, rules in zip(variants, alert_rules, strict=True):
         # Not `environment`, which many servers add to all their series.
         labels = {"integration": subject.slug, "only_in": variant.environment, "rollout": variant.labels.get("rollout")}
         labels["rules_of"] = variant.subject.version
         labels["hashes"] = " ".join(variant.plan.hash_alert(alert) for alert in variant.alerts)
+        labels["outlines"] = " ".join(
+            hash_outline(alert.name, rule["expr"], alert.for_seconds or 0, rule["labels"])
+            for alert, rule in zip(variant.alerts, rules, strict=True)
+        )
         labels["telemetry_hash"] = hash_telemetry(subject.observed)
         labels = {name: text for name, text in labels.items() if text}
         yield {"record": LOADED_RULES, "expr": "vector(time())", "labels": labels}
     if variants[0].plan.routes:
         yield _build_test_rule(subject)
+
+
+def hash_outline(name: str, expression: str, wait_s: float, labels: Mapping[str, str]) -> str:
+    """Hash what people edit in a rule. Servers reformat its expression, so only the comparisons with numbers count."""
+    comparisons = [(operator, float(number)) for operator, number in _COMPARISON.findall(expression)]
+    outline = name, comparisons, float(wait_s), labels.get("metric"), labels.get("severity")
+    return hashlib.sha256(ascii(outline).encode()).hexdigest()[:6]
 
 
 def hash_telemetry(observed: Sequence[ObservedCalls]) -> str:

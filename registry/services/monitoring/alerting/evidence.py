@@ -19,6 +19,8 @@ class RuleSet(NamedTuple):
     hashes: list[str]
     reads_telemetry: bool
     has_current_telemetry: bool
+    damaged_hashes: Sequence[str] = ()
+    """The alerts whose rules were edited or removed, or fail."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 import re
 import time
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
@@ -13,7 +13,7 @@ from django.utils import timezone
 
 from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.formats.monitoring.holding import REGISTRY_DOWN, REGISTRY_UP
-from registry.formats.monitoring.proof_rules import LOADED_RULES, hash_telemetry
+from registry.formats.monitoring.proof_rules import LOADED_RULES, PROOF_LABELS, hash_outline, hash_telemetry
 from registry.models import LoadedRules, RuleReading, TelemetryServer
 from registry.services import promql
 from registry.services.monitoring import designs
@@ -22,7 +22,7 @@ from registry.telemetry.readings import Series
 
 FROM_SETTINGS = 0
 """Stands for the Prometheus that PROMETHEUS_URL names."""
-UNKNOWN_RULES = RuleSet("", False, "", [], False, False)
+UNKNOWN_RULES = RuleSet("", False, "", [], False, False, [])
 _MATCHER = re.compile(r'(\w+)\s*(?:=~|!~|!=|=)\s*"(?:[^"\\]|\\.)*"')
 
 
@@ -62,19 +62,41 @@ def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], di
         "scrapes_registry": bool(query(f"max({REGISTRY_UP})")),
         "has_alertmanager": _has_alertmanager(fetch),
     }
-    rule_sets = _parse_rule_sets(series, server.environment.slug if server else "")
-    for slug in _list_groups_without_hashes(fetch):
+    outlines, old_groups = _fetch_alert_rules(fetch)
+    if outlines is not None and columns["has_alertmanager"]:
+        # This server evaluates rules, and the series of removed ones linger. Further labels come from another server.
+        series = [
+            sample for sample in series if sample[0].get("integration") in outlines or sample[0].keys() - PROOF_LABELS
+        ]
+    rule_sets = _parse_rule_sets(series, server.environment.slug if server else "", outlines or {})
+    for slug in old_groups:
         rule_sets.setdefault(slug, [UNKNOWN_RULES])
     return rule_sets, columns | {"has_rules": bool(rule_sets)}
 
 
-def _list_groups_without_hashes(fetch: Callable[[str], Any]) -> list[str]:
-    """Find the rules that releases up to 0.8.0 wrote, by an alert that each of their groups has."""
+def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]] | None, set[str]]:
+    """Return the outlines of each integration's working rules, and the groups that releases up to 0.8.0 wrote."""
+    outlines: dict[str, set[str]] = {}
+    old_groups = set()
     try:
-        groups = fetch(f"/api/v1/rules?type=alert&rule_name%5B%5D={SYNTHETIC_CHECK.alert}")["data"]["groups"]
-        return [group["name"] for group in groups if any(map(_is_from_old_release, group["rules"]))]
-    except (promql.ServerError, KeyError, TypeError):
+        for group in fetch("/api/v1/rules?type=alert&exclude_alerts=true")["data"]["groups"]:
+            for rule in group["rules"]:
+                labels = rule.get("labels") or {}
+                own_outlines = outlines.setdefault(labels.get("integration", ""), set())
+                if rule.get("health") != "err":
+                    own_outlines.add(hash_outline(rule["name"], rule["query"], rule.get("duration", 0), labels))
+                if _is_from_old_release(rule):
+                    old_groups.add(group["name"])
+    except (promql.ServerError, AttributeError, KeyError, TypeError, ValueError):
+        return None, set()
+    return outlines, old_groups
+
+
+def _list_damaged(labels: Mapping[str, str], outlines: set[str] | None) -> list[str]:
+    if outlines is None:
         return []
+    pairs = zip(labels.get("hashes", "").split(), labels.get("outlines", "").split(), strict=False)
+    return [digest for digest, outline in pairs if outline not in outlines]
 
 
 def _is_from_old_release(rule: dict[str, Any]) -> bool:
@@ -97,7 +119,9 @@ def _has_alertmanager(fetch: Callable[[str], Any]) -> bool | None:
         return None
 
 
-def _parse_rule_sets(series: list[Series], environment: str) -> dict[str, list[RuleSet]]:
+def _parse_rule_sets(
+    series: list[Series], environment: str, outlines: Mapping[str, set[str]]
+) -> dict[str, list[RuleSet]]:
     observed = designs.load_observed("", environment) if series else {}
     evaluated_at: dict[str, float] = {}
     rule_sets = defaultdict(list)
@@ -113,6 +137,7 @@ def _parse_rule_sets(series: list[Series], environment: str) -> dict[str, list[R
             hashes=labels.get("hashes", "").split(),
             reads_telemetry=bool(telemetry_hash),
             has_current_telemetry=slug not in observed or telemetry_hash == hash_telemetry(observed[slug]),
+            damaged_hashes=_list_damaged(labels, outlines.get(slug)),
         )
         rule_sets[slug].append(rule_set)
     return {slug: sorted(own_sets) for slug, own_sets in rule_sets.items()}

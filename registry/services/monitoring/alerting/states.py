@@ -130,6 +130,8 @@ def _check_rule(
     digest = variant.plan.hash_alert(alert)
     if not any(digest in rule_set.hashes for rule_set in rule_sets):
         return Verdict(State.OUTDATED, f"Prometheus still has the rules of {first.version}.")
+    if any(digest in rule_set.damaged_hashes for rule_set in rule_sets):
+        return Verdict(State.NOT_LOADED, "A rule was edited or removed in Prometheus, or fails there.")
     if alert.is_about_calls and not first.has_current_telemetry:
         return Verdict(State.OUTDATED, "The loaded rules don't read the telemetry that has these calls.")
     has_other_source = alert.signal is CUSTOM or (alert.is_about_calls and first.reads_telemetry)
@@ -161,7 +163,8 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
     verdict = LOADED
     if missing := [name for name in signed if name not in by_receiver]:
         state = State.OUTDATED if evidence.own_routes else State.NOT_LOADED
-        verdict = Verdict(state, f"Alertmanager doesn't route it to {format_receivers(missing)}.")
+        instead = f", but to {format_receivers(receivers)}" if receivers else ""
+        verdict = Verdict(state, f"Alertmanager doesn't route an alert to {format_receivers(missing)}{instead}.")
     elif empty := [name for name in signed if name not in receivers]:
         verdict = Verdict(State.NOT_LOADED, f"Alertmanager lacks the secret or server for {format_receivers(empty)}.")
     elif any(by_receiver[name].has_quiet_hours for name in signed):

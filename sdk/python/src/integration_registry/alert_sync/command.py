@@ -101,7 +101,7 @@ class Synchronizer:
         if options.rules_file:
             file, check_rules = options.rules_file.resolve(), ("promtool", "check", "rules")
             if file.exists() and not _OWN_RULES.match(file.read_text(encoding="utf-8")):
-                raise SyncError(f"{file} is not from the registry. Name a new file with --rules-file.")
+                raise SyncError(f"{file} is not from the registry. Empty it, or name a new file with --rules-file.")
             prometheus = Server("Prometheus", options.prometheus_url, file, check_rules, options.reload_prometheus)
             texts[prometheus] = self.downloads.fetch("prometheus-rules")
         news = [f"Wrote {server.file}, and reloaded {server.name}." for server in install(texts)]

@@ -66,7 +66,7 @@ class Merger:
                 continue  # One of the file's own routes depends on it as it is.
             old = receivers[positions[name]] if name in positions else {}
             problem = self._complete(receiver, has_mail_server=has_mail_server)
-            if problem and len(old) > 1:
+            if problem and len(old) > 1 and not self._has_lost_its_secret(old):
                 continue  # It has a destination, perhaps with a secret that this process can't see.
             if problem:
                 self.problems.append(f'"{name}" gets no alerts: {problem}')
@@ -77,6 +77,13 @@ class Merger:
                 receivers[positions[name]] = receiver
         for route in fetched["route"]["routes"]:
             routes.insert(0, route)
+
+    def _has_lost_its_secret(self, receiver: Any) -> bool:
+        configs = [config for kind in receiver.keys() - {"name"} for config in receiver[kind] or ()]
+        files = [Path(config[name]) for config in configs for name in SECRET_FIELDS if name in config]
+        if not self.secrets.is_dir() or len(files) < len(configs):
+            return False
+        return all(file.parent == self.secrets and not _read_secret(file) for file in files)
 
     def _complete(self, receiver: Any, *, has_mail_server: bool) -> str:
         """Point it to the secrets of this machine. Return what is missing, so that it doesn't pass as working."""
