@@ -84,6 +84,8 @@ def test_a_rule_that_someone_edited_or_removed_is_not_loaded(monitoring, read_pa
     def load_rules(groups):
         monitoring.rules_file.write_text(yaml.safe_dump({"groups": groups}))
         httpx.post(monitoring.urls["prometheus"] + "/-/reload").raise_for_status()
+        # Prometheus takes some seconds to find its Alertmanager again.
+        wait_for(lambda: "/api/v2/alerts" in httpx.get(monitoring.urls["prometheus"] + "/api/v1/alertmanagers").text)
 
     monitoring.connect(production, ada)
     assert monitoring.sync() == 0

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from django.db.models import Q
 from django.utils import timezone
@@ -15,6 +15,8 @@ from registry.models.monitoring.scenarios import RETENTION
 
 TESTED_SECTIONS = ("contracts", "events")
 
+MAX_RESULT_AGE = timedelta(days=30)
+
 
 @dataclass(frozen=True, slots=True)
 class Standing:
@@ -25,6 +27,10 @@ class Standing:
     @property
     def tested_at(self) -> datetime:
         return self.result.verified_at or self.result.reported_at
+
+    def is_old(self, now: datetime | None = None) -> bool:
+        """An old pass no longer shows that a promise holds, although `can-release` still accepts it."""
+        return self.tested_at < (now or timezone.now()) - MAX_RESULT_AGE
 
     @property
     def outcome(self) -> str:

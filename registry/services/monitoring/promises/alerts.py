@@ -35,7 +35,7 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
         if state == State.HOLDS and alert_state.routing.silenced_until:
             state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
         elif state == State.HOLDS and not receivers:
-            text = "Not every alert has a route"
+            text = f"“{alert.label}” is signed for nobody"
         sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
         yield promise(
             sentence,

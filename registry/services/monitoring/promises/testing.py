@@ -1,18 +1,17 @@
 """Whether the signed synthetic checks run, and the scenarios and pacts pass."""
 
 from collections.abc import Iterator
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import partial
 
 from registry.design.record import DesignRecord
 from registry.formats.exporters import pact
 from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
 from registry.models import Environment, ScenarioResult, SyntheticCheck
+from registry.services.live.standing_results import MAX_RESULT_AGE
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.support.page_paths import build_path
-
-MAX_RESULT_AGE = timedelta(days=30)
 
 
 def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
@@ -76,7 +75,7 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
             yield reported(State.FAILS, standing.result.detail or "The last run failed", details)
         elif not standing.is_current:
             yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
-        elif standing.tested_at < now - MAX_RESULT_AGE:
+        elif standing.is_old(now):
             yield reported(State.NOT_KNOWN, f"The last run is over {MAX_RESULT_AGE.days} days old", report)
         else:
             yield reported(State.HOLDS, "", details)
