@@ -77,9 +77,7 @@ class AlertRoute(Part):
     alerts: tuple[Line, ...] = list_field(
         ["integration_orders_payments_circuit_open", "error_budget_1h"], title="Listed alerts"
     )
-    """The alerts that it gets: names of metrics, error_budget_1h, error_budget_6h, error_budget_3d and synthetic_check,
-    or else “no alerts”. Without a list, the words of the condition select them.
-    """
+    """The alerts that it gets, by their keys, or “no alerts”. Without a list, the condition selects them."""
 
     @property
     def item_key(self) -> str | None:

@@ -34,7 +34,7 @@ def test_export_applies_the_search_filters(by_ann: Client, approved: Integration
 
 def test_a_cell_never_becomes_a_formula(by_ann: Client, ann: Person, integration: Integration) -> None:
     events.record("test.done", by=ann, integration=integration, subject="=HYPERLINK(1)")
-    [row] = csv.DictReader(io.StringIO(read_stream(by_ann.get("/trail/export.csv?kind=test"))))
+    [row] = csv.DictReader(io.StringIO(read_stream(by_ann.get("/trail/export.csv?kind=test.done"))))
     assert row["subject"] == "'=HYPERLINK(1)"
 
 

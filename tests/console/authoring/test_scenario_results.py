@@ -35,7 +35,7 @@ def strip_tags(html: str) -> str:
 def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     client: Client, ann: Person, approved: Integration
 ) -> None:
-    assert "No CI run has reported a result." in get_document_page(client, ann)
+    assert "No result was reported." in get_document_page(client, ann)
     assert approved.in_force
     results = [Reported(PAID, "passed"), Reported(FAILS, "failed", "<script>alert(1)</script>", RUN)]
     scenario_results.report(approved, to_version(approved.in_force), results, by=ann)

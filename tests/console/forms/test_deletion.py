@@ -28,7 +28,7 @@ UNLISTED = {
     "IndexedEvent.revision IndexedFinding.revision SearchEntry.integration SurveyFinding.integration",
     "bookkeeping": "Visit.revision Visit.review ViewedSection.revision Nudge.review ReleaseCounter.environment "
     "ReviewCheck.review Handover.integration PendingPromotion.integration PendingPromotion.revision "
-    "PendingPromotion.environment",
+    "PendingPromotion.environment AlertingToken.token",
 }
 STAYING = {
     "only approved versions have it": "Integration.in_force Revision.based_on Release.revision Rollout.revision "

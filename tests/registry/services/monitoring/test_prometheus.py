@@ -66,7 +66,7 @@ def test_the_page_opens_without_an_answer(
     settings.PROMETHEUS_URL = f"http://127.0.0.1:{find_free_port()}"
     ask = prometheus.fetch_current_values
     monkeypatch.setattr(prometheus, "fetch_current_values", lambda slug, names: ask(slug, ["orders_lag", *names]))
-    page = sign_in(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"})
+    page = sign_in(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks", "values": ""})
     assert page.status_code == 200
     assert "Prometheus does not respond" in text(page)
 
