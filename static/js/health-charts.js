@@ -291,6 +291,9 @@
     }
   });
 
-  refresh();
+  // Until the curves are drawn, the page is too short to scroll to them.
+  refresh().then(() => {
+    if (location.hash === "#health") document.getElementById("health").scrollIntoView({ behavior: "instant" });
+  });
   setInterval(() => document.hidden || refresh(), REFRESH_MS);
 })();
