@@ -66,6 +66,9 @@ as a multiple of that of release 0.8.0; medians of {options.rounds} rounds in tu
 {rows}
 
 {performance.name_misses(ratios, GOAL)}
+
+The overview reads seven kinds of evidence, each from its own tables. A profile spreads the extra time over those
+queries. Release 0.8.0 loaded its checks in a second request, which isn't counted here.
 """
     print(text)
     if options.write:
