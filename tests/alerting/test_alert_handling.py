@@ -13,6 +13,7 @@ from registry.services.live import release_checks
 from registry.services.monitoring import alerts
 from registry.services.monitoring.alerting import alert_tests, alertmanager_reading, connections, upgrade
 from registry.services.monitoring.server_access import Access
+from registry.services.reorganising import kinds, previews, requests
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from server.launching.ports import find_free_port
 from tests.alerting import versions
@@ -152,3 +153,13 @@ def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign):
     assert line.startswith(
         f"{SLUG}: production gets the alerts of 1.0, which it serves, instead of those of {version}."
     )
+
+
+def test_a_merger_keeps_the_firing_alert_and_asks_to_check_the_routes(approved, ada, oncall):
+    alerts.receive([build_report()], by=oncall)
+    browser = browsing.sign_in(oncall)
+    assert "Check their routes" not in browsing.text(browser.get(ALERTS))
+    merger = ("merge", "checkout", "platform")
+    requests.start(*merger, by=ada, seen=previews.build(kinds.load(*merger, by=ada), by=ada).fingerprint)
+    page = browsing.text(browser.get(ALERTS))
+    assert "signed for the team checkout, which no longer has this system" in page and "Firing" in page
