@@ -208,7 +208,7 @@ def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[
             text,
             reverse("observed-calls", query=entry.query)
             if entry.consumer
-            else reverse("integration", args=[slug], fragment="observed"),
+            else reverse("integration", args=[slug], query={"show": "observed"}, fragment="observed"),
             integration_slug=slug,
             **action,
         )

@@ -16,7 +16,8 @@
   // Links to a section of the document were made before it had an address of its own.
   const documentUrl = document.querySelector("[data-document]")?.dataset.document;
   if (documentUrl && location.hash && !location.search && !document.getElementById(location.hash.slice(1))) {
-    location.replace(documentUrl + location.hash);
+    const isShownOnRequest = ["#observed", "#checks"].includes(location.hash);
+    location.replace((isShownOnRequest ? `?show=${location.hash.slice(1)}` : documentUrl) + location.hash);
   }
 
   const section = document.querySelector("[data-charts]");

@@ -217,6 +217,7 @@ def break_provider(monitoring, report_breaker, read_page, promised):
     wait_for(lambda: "Firing" in read_page() and monitoring.list_teams() >= promised)
     time.sleep(2)  # for whoever was not promised
     report_breaker("closed")
-    wait_for(lambda: "Firing" not in read_page() and monitoring.list_teams("resolved") >= promised)
+    # On a busy machine a scrape can time out, and the rules then hold the alert for three minutes.
+    wait_for(lambda: "Firing" not in read_page() and monitoring.list_teams("resolved") >= promised, seconds=300)
     time.sleep(1)
     return monitoring.list_teams()

@@ -38,7 +38,8 @@ def test_banner_diagram_and_charts_follow_the_current_reading_together(visit, li
     expect(page.locator(".outage")).to_contain_text("60 % of 100 calls failed", timeout=60_000)
     assert page.locator("[data-measures=error_percent] [data-value]").inner_text() == "60 %"
     assert page.locator("#topology .topo-label.is-failing").text_content() == "60 % failed"
-    page.locator("#monitoring").scroll_into_view_if_needed()
+    assert list_page_problems(page) == []
+    page.get_by_role("link", name="Alerts and their files").click()
     page.get_by_text("Files for monitoring tools").click()
     assert list_page_problems(page) == []
 
@@ -47,6 +48,8 @@ def test_an_old_link_to_a_section_leads_to_the_document(visit, live_server):
     page = visit("ann")
     page.goto(f"{live_server.url}/integrations/orders-to-payments/#contracts")
     expect(page).to_have_url(f"{live_server.url}/integrations/orders-to-payments/design/#contracts")
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/#observed")
+    expect(page).to_have_url(f"{live_server.url}/integrations/orders-to-payments/?show=observed#observed")
 
 
 def test_the_editor_follows_the_protocol_and_draws_the_policy_while_typing(visit, live_server):

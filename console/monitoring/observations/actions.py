@@ -178,7 +178,9 @@ def accept(request: PageRequest, key: int) -> HttpResponse:
     accept_entry(entry, days=days, reason=typed["reason"], by=get_user(request))
     messages.success(request, "It is no longer among the problems." if days else "It is among the problems again.")
     assert entry.integration is not None
-    return redirect(reverse("integration", args=[entry.integration.slug], fragment="observed"))
+    return redirect(
+        reverse("integration", args=[entry.integration.slug], query={"show": "observed"}, fragment="observed")
+    )
 
 
 @require_POST
