@@ -67,7 +67,12 @@ def list_places(document, part=DesignRecord):
 
 def list_texts(places, texts):
     max_length = next(limit for limit in LIMITS if all(place.accepts("a" * limit) for place in places))
-    return [text for text in texts.list_candidates(max_length) if all(place.accepts(text) for place in places)]
+    # A field with a strict pattern can refuse all candidates of one draw.
+    for _ in range(20):
+        candidates = texts.list_candidates(max_length)
+        if accepted := [text for text in candidates if all(place.accepts(text) for place in places)]:
+            return accepted
+    raise AssertionError(f"No text fits {places[0].name}")
 
 
 def build_scrambled_document(texts):

@@ -8,7 +8,7 @@ from registry.support.page_paths import PATHS, build_path, find_integration_slug
 
 @pytest.mark.parametrize("page", PATHS)
 def test_path_is_that_of_the_console(page):
-    arguments = ["7", "8"][: PATHS[page].count("{}")]
+    arguments = ["7", "8", "9"][: PATHS[page].count("{}")]
     assert build_path(page, *arguments) == reverse(page, args=arguments)
 
 

@@ -103,6 +103,7 @@ def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, setti
     browser.post(CONNECT, {"system": "order-service", "environment": "staging", "days": "90"})
     letters.create_broker(catalog.environments["staging"])
     telemetry.connect("https://prometheus.example.com")
+    browser.post("/alerts/set-up/", {"alertmanager": "https://alertmanager.example.com"})
     assert "Set up Acme" in text(browser.get("/"))
     settings.OIDC_ISSUER = "https://id.example.com"
     assert "Set up Acme" not in text(browser.get("/"))

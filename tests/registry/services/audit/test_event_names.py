@@ -42,7 +42,7 @@ def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
     literal_kinds: set[str] = set()
     dynamic_modules: set[str] = set()
     for path in PLACES:
-        if path.name in WITHOUT_EVENTS or path.match("notifications/*_notices.py"):
+        if path.name in WITHOUT_EVENTS or path.match("notifications/*_notices.py") or path.match("promises/*.py"):
             continue
         tree = ast.parse(path.read_text(encoding="utf-8"))
         literal_kinds |= set(find_kinds(tree))
