@@ -81,7 +81,10 @@ def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, coun
 @pytest.mark.parametrize(
     ("kind", "expected"),
     [
-        ("operator", {"logo", "people", "single-sign-on", "review-dates", "brokers", "telemetry", "webhooks"}),
+        (
+            "operator",
+            {"logo", "people", "single-sign-on", "review-dates", "brokers", "telemetry", "alertmanager", "webhooks"},
+        ),
         ("auditor", {"people", "brokers"}),
         ("architect", {"brokers"}),
         ("external", set()),
