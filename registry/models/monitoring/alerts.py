@@ -33,13 +33,13 @@ class AlertQuerySet(models.QuerySet["Alert"]):
         """Select alerts that are not resolved."""
         return self.filter(_build_firing_condition())
 
-    def reported(self) -> Self:
+    def from_webhook(self) -> Self:
         """Select what Alertmanager's webhook sent. Connecting Alertmanager to read it must not stop any release."""
         return self.filter(is_reported=True)
 
     def against_releases(self) -> Self:
         """Select the alerts that can roll a release back. Missing data says nothing about a version."""
-        return self.reported().exclude(name=MISSING_DATA.alert)
+        return self.from_webhook().exclude(name=MISSING_DATA.alert)
 
     def ended(self) -> Self:
         """Select alerts that are resolved, or no longer repeated."""

@@ -16,17 +16,17 @@ MAX_DELAY = timedelta(minutes=5)
 
 
 class SyntheticCheckQuerySet(models.QuerySet["SyntheticCheck"]):
-    def started(self) -> Self:
+    def running_or_paused(self) -> Self:
         """Select checks that were not stopped, of integrations with settings in force."""
         retired = Q(integration__state=Integration.State.RETIRED)
         return self.filter(due_at__isnull=False, integration__in_force__isnull=False).exclude(retired)
 
     def running(self) -> Self:
-        return self.started().filter(is_paused=False)
+        return self.running_or_paused().filter(is_paused=False)
 
     def due(self, at: datetime) -> Self:
         """Select checks whose time has come."""
-        return self.started().filter(due_at__lte=at)
+        return self.running_or_paused().filter(due_at__lte=at)
 
 
 class SyntheticCheck(models.Model):

@@ -37,7 +37,7 @@ def hash_target(record: DesignRecord, name: str, environment: str) -> str:
 
 def update_checks(integration_id: int) -> None:
     """Follow a release or an approval. The caller holds the integration's lock."""
-    started = SyntheticCheck.objects.started().filter(integration=integration_id)
+    started = SyntheticCheck.objects.running_or_paused().filter(integration=integration_id)
     checks = list(started.select_for_update(of=("self",)).select_related("environment", "integration"))
     if not checks:
         return

@@ -244,13 +244,13 @@ def _check_observed_use(integration: Integration) -> list[Check]:
 def _check_alerts(integration: Integration, environment: Environment) -> Check:
     alerts = Alert.objects.filter(integration=integration)
     firing = alerts.firing().filter(Q(environment=environment) | Q(environment__isnull=True))
-    reported = firing.reported().filter(seen_at__gte=timezone.now() - REPEATED_WITHIN)
+    reported = firing.from_webhook().filter(seen_at__gte=timezone.now() - REPEATED_WITHIN)
     if names := dict.fromkeys(reported.values_list("name", flat=True)):
         return Check("alerts", "failed", f"Firing alerts: {', '.join(names)}.", "Resolve them first.")
     if names := dict.fromkeys(firing.values_list("name", flat=True)):
         text = f"Alertmanager has alerts that its webhook didn't report, so they don't count: {', '.join(names)}."
         return Check("alerts", "not_checked", text)
-    if not alerts.reported().exists():
+    if not alerts.from_webhook().exists():
         return Check("alerts", "not_checked", "Alertmanager has not reported any alerts of this integration.")
     if problems := alerting_tokens.list_problems(alerting_tokens.Purpose.REPORTING):
         return Check("alerts", "not_checked", problems[0])

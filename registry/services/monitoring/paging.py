@@ -36,7 +36,7 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
     has_pagers = False
     for state in states:
         pagers = {receiver for receiver in state.signed_receivers if receiver.startswith(PAGERS)}
-        if not pagers <= set(state.notified):
+        if not pagers <= set(state.confirmed_receivers):
             return _WORDS[state.verdict.state]
         has_pagers = has_pagers or bool(pagers)
     return "" if has_pagers else "Nobody is paged"

@@ -53,7 +53,7 @@ def plan(integration: Integration, key: str) -> PlannedTest:
 def can_be_tested(state: AlertState) -> bool:
     if not state.signed_receivers or state.variant.environment or state.routing.silenced_until:
         return False
-    return bool(state.notified) or state.verdict.state == State.NOT_KNOWN
+    return bool(state.confirmed_receivers) or state.verdict.state == State.NOT_KNOWN
 
 
 @transaction.atomic

@@ -61,7 +61,7 @@ class AlertState:
         return min(self.rule, self.routing.verdict, key=lambda verdict: list(State).index(verdict.state))
 
     @property
-    def notified(self) -> tuple[str, ...]:
+    def confirmed_receivers(self) -> tuple[str, ...]:
         """The receivers that are known to get it now."""
         if self.rule.state != State.LOADED or self.routing.silenced_until:
             return ()

@@ -138,7 +138,7 @@ def _add_alerts(by_id: dict[int, Evidence], environment: Environment) -> None:
 
 
 def _add_tests(by_id: dict[int, Evidence], environment: Environment) -> None:
-    for check in SyntheticCheck.objects.filter(integration__in=by_id, environment=environment, due_at__isnull=False):
+    for check in SyntheticCheck.objects.running_or_paused().filter(integration__in=by_id, environment=environment):
         by_id[check.integration_id].checks[check.contract] = check
     results = standing_results.load_standing([evidence.release.revision for evidence in by_id.values()])
     for evidence in by_id.values():
