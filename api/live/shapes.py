@@ -8,6 +8,7 @@ from pydantic import Field
 from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
 from registry.design.record.contracts import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from registry.design.record.topics import MessageRetry
 from registry.services.live.plans.state import RolloutOptions
 
 
@@ -96,6 +97,8 @@ class TopicSettings(Shape):
     """Where the order applies."""
     deduplication_window: str | None = Field(default=None, examples=["P7D"])
     """How long consumers remember processed messages, as an ISO 8601 duration."""
+    retry: MessageRetry | None = None
+    """When a failed message is tried again. `delays_ms` has one delay per retry for every strategy."""
 
 
 class TracingSettings(Shape):

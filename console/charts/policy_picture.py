@@ -14,6 +14,8 @@ from registry.support.shortening import shorten
 
 ANY_CALLS = [Operation(method=method) for method in ("GET", "PUT", "DELETE", "POST", "PATCH")]
 MAX_PICTURES = 6
+MARK_PERCENT = 1.2
+"""The width of an attempt whose duration isn't known."""
 MIN_LABELED_PERCENT = 11
 """Narrower segments have no room for their duration."""
 
@@ -262,4 +264,6 @@ def _describe_load(calls: _Calls) -> str:
 def _build_bar(segment: Segment, scale_ms: int) -> Bar:
     x, width = 100 * segment.start_ms / scale_ms, 100 * segment.length_ms / scale_ms
     label = format_ms(segment.length_ms) if width >= MIN_LABELED_PERCENT else ""
+    if not segment.length_ms:
+        x, width = min(x, 100 - MARK_PERCENT), MARK_PERCENT
     return Bar(segment.kind, f"{x:.2f}%", f"{max(width, 0.3):.2f}%", f"{x + width / 2:.2f}%", label)

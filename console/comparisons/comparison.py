@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from console.charts import policy_picture
+from console.charts import message_picture, policy_picture
 from console.document.comparing.change_list import ListedChange, list_changes
 from console.document.document_view import DocumentView
 from console.document.reading.assembling import draw_document
@@ -86,7 +86,8 @@ class Comparison:
 
     @property
     def pictures(self) -> list[policy_picture.Picture]:
-        return list(policy_picture.draw_changes(self.view.before, self.view.record))
+        records = self.view.before, self.view.record
+        return [*policy_picture.draw_changes(*records), *message_picture.draw_changes(*records)]
 
 
 def _group_by_subject(consequences: Iterable[Consequence]) -> BySubject:

@@ -79,7 +79,7 @@ class BlockForm:
             if node.is_typed:
                 yield node
             elif table_layouts.is_table(node):
-                yield from node.build_row(identity=NEW_ROW)
+                yield from node.build_row(identity=NEW_ROW).own_children
 
 
 def insert_row(root: Node, typed: TypedText, names: Names) -> Node | None:

@@ -117,7 +117,7 @@ class Node(AnsweredNode):
         """What it is called away from its block."""
         if self.is_block:
             return self.block_path
-        if find_name(self.pattern) and self.find_block().index is None:
+        if find_name(self.pattern) and self.find_block().index is None and not self.pattern.startswith("topics."):
             return self._add_contract(self.label_in_block)
         row = self.parent if self.index is None else self
         if row is None or row.index is None or row.is_block:
@@ -203,6 +203,10 @@ class Block:
         if node.index is None:
             return self.title
         return f"{self.title} {self.name_item(node)}"
+
+    def is_offered(self, node: Node) -> bool:
+        """Whether authors can add it while it is empty."""
+        return True
 
     def summarize(self, node: Node) -> str:
         """Return what stands beside its title while it is folded."""

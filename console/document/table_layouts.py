@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from console.document.nodes import Node
-from registry.design.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_column_specs
 
 _HEADERS = {"name": "which header?", "value": ""}
 QUESTIONS = {
@@ -42,15 +42,15 @@ QUESTIONS = {
 
 
 def _get_questions(items: Node) -> Mapping[str, str]:
-    return QUESTIONS.get(items.spec.name) or {spec.name: "" for spec in get_specs(items.spec.inner)}
+    return QUESTIONS.get(items.spec.name) or {spec.name: "" for spec in get_column_specs(items.spec.inner)}
 
 
 def is_table(node: Node) -> bool:
-    return node.spec.kind == "items" and all(spec.is_short for spec in get_specs(node.spec.inner))
+    return node.spec.kind == "items" and all(spec.is_short for spec in get_column_specs(node.spec.inner))
 
 
 def list_columns(items: Node) -> list[Spec]:
-    specs = {spec.name: spec for spec in get_specs(items.spec.inner)}
+    specs = {spec.name: spec for spec in get_column_specs(items.spec.inner)}
     return [specs[name] for name in dict.fromkeys([*_get_questions(items), *specs])]
 
 

@@ -55,7 +55,11 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
         details = list(_iter_detail_groups(contract))
         blocks.append(Block(name, groups, details) if groups else Block(name, details, []))
     for name, topic in (served.get("topics") or {}).items():
-        blocks.append(Block(name, [_build_group("Topic", topic, topic)], []))
+        scalars = {key: setting for key, setting in topic.items() if key != "retry"}
+        groups = [_build_group("Topic", scalars, scalars)]
+        if retry := topic.get("retry"):
+            groups.append(_build_policy_group("Retry", "retry", retry, retry))
+        blocks.append(Block(name, groups, []))
     if tracing := served.get("tracing"):
         blocks.append(Block("", [], [_build_group("Tracing", tracing, tracing)]))
     return blocks

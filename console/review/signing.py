@@ -20,6 +20,7 @@ from registry.access import permissions
 from registry.access.permissions import RoleOffer
 from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
+from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
 from registry.services import real_calls
 from registry.services.accounts.identities import Identity
@@ -221,6 +222,7 @@ def _render_page(
         "consumers": consumers.find_visible(review.revision, review.record, verdict),
         "still_missing": still_missing,
         "last": None if still_missing else describe_last_signature(review, verdict, forecast),
+        "message_order": list_new_order_sentences(base.record if base else None, review.record),
         "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, review.record),
         "call_effects": real_calls.list_effects(
             load_traffic(integration, review.record), base.record if base else None, review.record

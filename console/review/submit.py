@@ -29,6 +29,7 @@ from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding, Problem, Severity
+from registry.design.record.message_retries import list_new_order_sentences
 from registry.design.rules.texts import unread_text
 from registry.models import (
     Integration,
@@ -196,6 +197,7 @@ def _render_submit_page(
         **_build_signers_context(preview, draft),
         "requirement": requirement,
         "verdict": verdict,
+        "message_order": list_new_order_sentences(base.record if base else None, draft.record),
         "repeated_writes": repeated_writes.list_new_sentences(base.record if base else None, draft.record),
         "first_retries": repeated_writes.list_first_retries(base.record if base else None, draft.record),
         "first_timeouts": repeated_writes.list_first_timeouts(base.record if base else None, draft.record),

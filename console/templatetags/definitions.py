@@ -10,6 +10,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.authoring import definitions
+from console.charts import message_picture
 from console.charts.policy_picture import draw as draw_policy
 from registry.design.definitions import files, graphql, properties, routing, schedules, sources
 from registry.design.record import DesignRecord
@@ -17,6 +18,7 @@ from registry.design.record.contracts import Definition
 
 register = template.Library()
 register.filter("policy_picture", draw_policy)
+register.filter("message_picture", message_picture.draw)
 
 _POSITION = re.compile(r"\bline (\d{1,7}), column (\d{1,7})\b", re.IGNORECASE)
 

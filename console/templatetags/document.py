@@ -16,6 +16,7 @@ from console.document.reading.canvas import Canvas
 from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
+from registry.design.record import message_retries
 from registry.design.record.contracts import HTTP, BaseUrl, Contract
 from registry.design.record.events import Event
 from registry.design.skeletons.further_metrics import list_further_metrics
@@ -35,6 +36,8 @@ register.filter("explained_block", note_places.find_explained_block)
 register.filter("shared_headers", operation_headers.describe_shared)
 register.filter("own_headers", operation_headers.describe_own)
 register.filter("shows_policy", contents.shows_policy)
+register.filter("order_of", message_retries.describe_order)
+register.simple_tag(message_retries.list_new_order_sentences)
 register.simple_tag(list_further_metrics)
 register.simple_tag(contents.list_interfaces)
 register.simple_tag(field_descriptions.render_descriptions, name="field_descriptions")

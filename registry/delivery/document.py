@@ -9,7 +9,7 @@ from registry.design.record.derived_values import list_effective_topics, list_na
 from registry.design.record.documents import dump, to_canonical_bytes
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
-from registry.design.record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
+from registry.design.record.policy import LIVE_PARTS, Backoff, OperationPolicy, Policy
 from registry.design.record.repeats import READS, lists_only_reads
 from registry.design.record.topics import Topic
 
@@ -132,7 +132,7 @@ def _compile_error(row: dict[str, Any]) -> dict[str, Any]:
     return {name: row[name] for name in ("status", "code", "action") if name in row}
 
 
-def _compile_delays(retry: Retry) -> dict[str, Any]:
+def _compile_delays(retry: Backoff) -> dict[str, Any]:
     """Compute the delays, so that clients needn't implement the three strategies."""
     waits = retry.waits_ms()
     return {} if waits is None else {"delays_ms": list(waits)}
@@ -149,6 +149,7 @@ def _compile_topic(topic: Topic, record: DesignRecord) -> dict[str, Any]:
             "ordering": order and order.guarantee,
             "ordering_scope": order and order.scope,
             "deduplication_window": record.deduplication.window,
+            "retry": dump(topic.retry) | _compile_delays(topic.retry),
         }
     )
 

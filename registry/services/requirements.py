@@ -13,6 +13,7 @@ from registry.design.diff import compare
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import DesignRecord
 from registry.design.record.classification import UNCLASSIFIED
+from registry.design.record.message_retries import list_retried_topics
 from registry.formats.importers import updates
 from registry.models import (
     ALL_FIVE,
@@ -57,6 +58,8 @@ def decide_requirement(
     if base and may_be_lighter and not matcher.is_section_watched(after, tags) and _is_wording(base, draft, after):
         minimums = {Role.AUTHOR.value: 1, Role.APPROVER.value: 1}
         return {"rule": "", "is_wording": True, "minimums": minimums, "threads_block": requirement["threads_block"]}
+    if list_retried_topics(after) or (base and list_retried_topics(base.record)):
+        requirement["has_message_retries"] = True
     requirement |= signing_teams.choose_teams(before, after, requirement["minimums"], author, ownership)
     for role, groups in requirement.get("teams", {}).items():
         requirement["minimums"][role] = max(requirement["minimums"][role], len(groups))

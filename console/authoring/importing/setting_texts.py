@@ -19,6 +19,8 @@ def describe_setting(setting: Setting) -> str:
 def _describe_value(field: str, value: Any) -> str:
     if field == "sampling":
         return ", ".join(f"{rate['percent'] or '—'} % in {rate['environment'] or '—'}" for rate in value)
+    if field == "retry":
+        return " · ".join(_describe_value(*setting) for setting in value.items())
     if field == "contract":
         return f"Import this section as the contract {value}"
     if field in ("action", "guarantee"):

@@ -17,6 +17,7 @@ from console.document.blocks.policies import (
     RetryBlock,
     TimeoutsBlock,
 )
+from console.document.blocks.topics import MessageRetryBlock, TopicTable
 from console.document.nodes import Block, Node
 from registry.design.record import DesignRecord
 from registry.design.writing.identities import Identities
@@ -55,8 +56,9 @@ BLOCKS = {
     "contracts.*.policy.environments.*": PolicyBlock("Settings in", "environment_policy", 0),
     "events": EventList("Events", prompt="Type the name of an event, or paste a CloudEvent"),
     "events.*": EventBlock("Event", "event", 0, folds_in_long_list=True, pages={"type": "event"}),
-    "topics": Block("Topics and queues", "table", asked_for="topics", is_stacked=True, pages={"name": "topic"}),
-    "ordering": Block("Ordering guarantees", "table", asked_for="topics"),
+    "topics": TopicTable("Topics and queues", "table", asked_for="topics", is_stacked=True, pages={"name": "topic"}),
+    "topics.*.retry": MessageRetryBlock("Retries of", "message_retry", 4, asked_for="never"),
+    "ordering": TopicTable("Ordering guarantees", "table", asked_for="topics"),
     "deduplication": Block("Idempotency strategy", "deduplication", asked_for="events", is_row=True),
     "consistency": Block("Consistency model", "consistency", asked_for="events", is_row=True),
     "saga": Block("Saga", "saga", asked_for="never"),

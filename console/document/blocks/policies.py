@@ -51,7 +51,28 @@ class PolicyBlock(Block):
         return f"Without a value here, the SDKs use their own: {'; '.join(phrases)}."
 
 
-class RetryBlock(PolicyBlock):
+class BackoffBlock(Block):
+    """What the retries of calls and of messages share."""
+
+    def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        strategy, delays = node["strategy"], node["delays_ms"]
+        is_chosen_now = (
+            strategy.stored != node.stored.strategy and node["base_delay_ms"].stored == node.stored.base_delay_ms
+        )
+        if is_chosen_now and node.stored.uses_listed_delays and not fits_strategy(delays.stored, strategy.stored):
+            message = f"doesn't fit the delays {delays.spec.format_value(delays.stored)}"
+            strategy.stored = node.stored.strategy
+            strategy.problem = Problem("", message, "Change or delete the delays first.")
+        return []
+
+    def explain(self, cell: Node, problem: Problem) -> Problem:
+        if cell.spec.name == "delays_ms" and _RANGE.search(cell.typed or ""):
+            fix = "List one delay for each retry. If they grow, choose the strategy Exponential, and type its numbers."
+            return replace(problem, message="is a range", fix=fix)
+        return problem
+
+
+class RetryBlock(PolicyBlock, BackoffBlock):
     question_template = "console/document/blocks/retry_question.html"
 
     def find_follower(self, node: Node) -> Node:
@@ -67,25 +88,11 @@ class RetryBlock(PolicyBlock):
         return {**fallbacks, **node.stored.list_assumptions()}
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
-        remarks = []
+        remarks = super().complete(node, record, names)
         listed = node["retry_on_statuses"]
         if not listed.problem and statuses.has_range(listed.typed or ""):
             remarks.append(f"The list holds single statuses, so it now has the registered ones: {names.write(listed)}.")
-        strategy, delays = node["strategy"], node["delays_ms"]
-        is_chosen_now = (
-            strategy.stored != node.stored.strategy and node["base_delay_ms"].stored == node.stored.base_delay_ms
-        )
-        if is_chosen_now and node.stored.uses_listed_delays and not fits_strategy(delays.stored, strategy.stored):
-            message = f"doesn't fit the delays {delays.spec.format_value(delays.stored)}"
-            strategy.stored = node.stored.strategy
-            strategy.problem = Problem("", message, "Change or delete the delays first.")
         return remarks
-
-    def explain(self, cell: Node, problem: Problem) -> Problem:
-        if cell.spec.name == "delays_ms" and _RANGE.search(cell.typed or ""):
-            fix = "List one delay for each retry. If they grow, choose the strategy Exponential, and type its numbers."
-            return replace(problem, message="is a range", fix=fix)
-        return problem
 
 
 class BreakerBlock(PolicyBlock):

@@ -5,7 +5,7 @@ import re
 from dataclasses import dataclass, field, replace
 
 from console.document.editing.columns import Header, parse_header
-from registry.design.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_column_specs
 from registry.formats.importers.documents.upright_tables import LISTS_OF_FIELDS
 from registry.formats.pasted import UnreadableText, rich_text
 
@@ -40,7 +40,7 @@ def _parse_html(spec: Spec, html: str) -> PastedTable:
     rows, losses = rich_text.read_rows(html)
     table = _find_table_with_header(spec, rows)
     if table is None and rich_text.has_header_row(html):
-        labels = ", ".join(column.label for column in get_specs(spec.inner))
+        labels = ", ".join(column.label for column in get_column_specs(spec.inner))
         raise UnreadableText(f"Its columns aren't those of this table: {labels}. Paste it into a paragraph instead.")
     return replace(table or PastedTable(_drop_empty_rows(rows)), losses=losses)
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from console.fields.text import format_for_control
-from registry.design.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities import UnclearQuantity
 from registry.formats.importers.documents.parsed_values import FieldParser
 from registry.formats.importers.documents.synonyms import to_template_columns
@@ -58,7 +58,7 @@ def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
     """Return the columns named in a first row, or None if it is not a header row."""
     place = find_table_for_list(spec.name) or ""
     words = tuple(to_template_columns(place, cells))
-    specs_by_name = {field.name: field for field in get_specs(spec.inner)}
+    specs_by_name = {field.name: field for field in get_column_specs(spec.inner)}
     specs_by_label = {
         normalize_label(word): field for field in reversed(specs_by_name.values()) for word in (field.name, field.label)
     }

@@ -11,7 +11,7 @@ from console.document.editing.columns import Column, normalize_label, parse_cell
 from console.document.inputs import typed_values
 from console.document.nodes import NEW_ROW, Node
 from console.document.pickers import Names
-from registry.design.fields.specs import Spec, get_specs
+from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
 from registry.design.record.base import MAX_LIST_LENGTH
@@ -119,7 +119,7 @@ def _choose_rows(start: Start, table: PastedTable) -> list[int]:
 def _read_name(items: Node, columns: Sequence[Column], key_index: int | None, cells: Sequence[str]) -> str:
     if key_index is None or key_index >= len(cells) or not cells[key_index]:
         return ""
-    texts = parse_cell(columns[key_index], cells[key_index], get_specs(items.spec.inner))
+    texts = parse_cell(columns[key_index], cells[key_index], get_column_specs(items.spec.inner))
     return texts.get(str(items.spec.inner.KEY), cells[key_index])
 
 
@@ -147,7 +147,7 @@ def _write_row(row: Node, columns: Sequence[Column], cells: Sequence[str], names
 
 def _convert_cell(row: Node, column: Column, cell: str) -> dict[str, str]:
     """Return the text for each control that a cell fills. An exact choice wins over the template's phrases."""
-    parsed_texts = parse_cell(column, cell, get_specs(row.spec.inner)) if cell else {}
+    parsed_texts = parse_cell(column, cell, get_column_specs(row.spec.inner)) if cell else {}
     if column.spec is None:
         return parsed_texts
     if column.spec.name == "action" and "retry" in column.label.lower() and (reply := _YES_OR_NO.match(cell)):

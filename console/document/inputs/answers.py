@@ -43,7 +43,7 @@ def takes_words(node: Node) -> bool:
     if node.spec.name == "max_retries":
         return takes_answer(node)
     is_limited = node.spec.quantity is not None or node.spec.name == "idempotency_header"
-    return is_limited and ".policy.retry." not in node.pattern and takes_answer(node)
+    return is_limited and ".retry." not in node.pattern and takes_answer(node)
 
 
 def list_choices(node: Node) -> list[tuple[str, str]]:
@@ -75,6 +75,7 @@ def parse_answer(node: Node, text: str) -> Answer | None:
 def _is_no_value(node: Node, text: str) -> bool:
     if node.spec.name == "idempotency_header":
         return " " in text
-    if ".policy." not in node.pattern and _ROUGH_NUMBER.match(text):
+    is_served = ".policy." in node.pattern or ".retry." in node.pattern
+    if not is_served and _ROUGH_NUMBER.match(text):
         return True
     return _NO_NUMBER.search(text) is not None

@@ -105,6 +105,8 @@ def _iter_paths(record: DesignRecord, environment: str) -> Iterator[tuple[str, P
     for index, topic in enumerate(record.topics):
         for name in ("broker", "kind", "key", "dead_letter"):
             yield f"topics.{index}.{name}", ("topics", topic.name or "", name)
+        for name in type(topic.retry).model_fields:
+            yield f"topics.{index}.retry.{name}", ("topics", topic.name or "", "retry", name)
     for topic in record.topics[:1]:
         yield "deduplication.window", ("topics", topic.name or "", "deduplication_window")
     for index, ordering in enumerate(record.ordering):

@@ -79,7 +79,7 @@ def _render_body(canvas: Canvas) -> SafeString:
     if node.block.prompt:
         return _render_add_line(drawing, context)
     if drawing.is_unused:
-        if view.is_editable and drawing.fits_protocol:
+        if view.is_editable and drawing.fits_protocol and node.block.is_offered(node):
             return render_to_string("console/document/unused.html", context)
         return SafeString()
     if drawing.is_folded:

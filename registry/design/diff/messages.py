@@ -7,8 +7,9 @@ from ..record import DesignRecord, base
 from ..record.consistency import Consistency
 from ..record.deduplication import Deduplication
 from ..record.derived_values import list_effective_topics
-from ..record.durations import format_seconds
-from ..record.topics import Topic
+from ..record.durations import format_ms, format_seconds
+from ..record.message_retries import describe_order, sum_delays_ms
+from ..record.topics import MessageRetry, Topic
 from .consequence import (
     Consequence,
     Verdict,
@@ -37,6 +38,7 @@ def assess_messages(old: DesignRecord, new: DesignRecord) -> Iterator[Consequenc
     """Compare events, topics, ordering, deduplication and consistency."""
     yield from _assess_events(old, new)
     yield from _assess_topics(old, new)
+    yield from _assess_retries(old, new)
     yield from _assess_ordering(old, new)
     yield from _assess_deduplication(old.deduplication, new.deduplication)
     yield from compare_problem(
@@ -109,6 +111,24 @@ def _assess_topic(old: Topic, new: Topic, name: str, topic_path: str) -> Iterato
     yield from compare_text(
         name, "dead letters go to", old.dead_letter, new.dead_letter, path=f"{topic_path}.dead_letter"
     )
+
+
+def _assess_retries(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
+    matched, added, _ = partition(old.topics, new.topics)
+    pairs = [(before.retry, after, f"topics{step}.retry") for before, after, step in matched]
+    pairs += [(MessageRetry(), topic, "topics") for topic in added]
+    for old_retry, topic, path in pairs:
+        name, retries = topic.name or "An unnamed topic", (old_retry, topic.retry)
+        attempts = (retry.attempts for retry in retries)
+        yield from compare_quantity(
+            name, "attempts before a dead letter", *attempts, formatter=format_integer, path=path
+        )
+        delays_ms = (sum_delays_ms(retry) if retry.attempts else None for retry in retries)
+        is_blocking = topic.retry.max_retries and describe_order(new, topic)
+        note = "for strict order, later messages wait too" if is_blocking else ""
+        yield from compare_quantity(
+            name, "a failing message waits up to", *delays_ms, formatter=format_ms, path=path, note=note
+        )
 
 
 def _assess_partitions(old: Topic, new: Topic, name: str, path: str) -> Iterator[Consequence]:

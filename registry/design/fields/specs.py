@@ -10,6 +10,7 @@ from ..quantities.fields import get_scalar_type
 from ..record import documents, labels
 from ..record.base import Code, Line, Part, Prose, Slug, Trait, format_duration, get_unit
 from ..record.durations import format_amount
+from ..record.topics import MessageRetry
 from . import relevance
 from .name_suggestions import CHOICES
 
@@ -89,6 +90,12 @@ class Spec:
 @functools.cache
 def get_specs(part: type[Part]) -> tuple[Spec, ...]:
     return tuple(get_spec(part, name) for name in part.model_fields)
+
+
+@functools.cache
+def get_column_specs(part: type[Part]) -> tuple[Spec, ...]:
+    """Return the fields in a table's row. A topic's retries stand below the table."""
+    return tuple(spec for spec in get_specs(part) if spec.part is not MessageRetry)
 
 
 @functools.cache

@@ -1,7 +1,7 @@
 """The resilience settings of a contract (section 3: retry, breaker, rate limits, timeouts). These are served live."""
 
 from decimal import Decimal as Number
-from typing import ClassVar, Literal
+from typing import TYPE_CHECKING, ClassVar, Literal
 
 from .base import Decimal, Integer, Line, Part, Slug, Status, TimeZone, YesNo, list_field, optional_field
 
@@ -18,35 +18,21 @@ FALLBACK_TIMEOUTS_MS = {"connect_ms": 1_000, "read_ms": 5_000, "total_ms": 60_00
 """What the SDKs use for a timeout that is blank."""
 
 
-class Retry(Part):
-    """Which failed calls are retried, how often, and after which delays."""
+class Backoff(Part):
+    """The delays between attempts. Subclasses declare the fields, because exports follow their order."""
 
-    TITLE: ClassVar[str] = "Retry"
-
-    max_retries: Integer | None = optional_field(3, ge=0, le=10)
-    """Retries after the first attempt. 0 turns retries off."""
-    retry_on_statuses: tuple[Status, ...] = list_field([500, 502, 503, 429])
-    """HTTP statuses that are retried."""
-    retry_on_network_errors: YesNo | None = optional_field(True)
-    """Whether refused or broken connections and timeouts are retried."""
-    strategy: Strategy | None = optional_field("exponential")
-    """Exponential or fixed delays, or a list of delays."""
-    base_delay_ms: Integer | None = optional_field(200, ge=1, le=DAY_MS)
-    """The delay before the first retry."""
-    multiplier: Decimal | None = optional_field("2")
-    """The factor by which each delay grows (exponential only)."""
-    max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
-    """The maximum delay."""
-    delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
-    """One delay per retry, instead of a base delay. Fewer retries use the first ones."""
-    jitter: Jitter | None = optional_field("full")
-    """How much of each delay is random, so that consumers don't retry at the same moment."""
-    attempt_timeout_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
-    """The time limit of a single attempt."""
+    if TYPE_CHECKING:
+        max_retries: int | None = None
+        strategy: Strategy | None = None
+        base_delay_ms: int | None = None
+        multiplier: str | None = None
+        max_delay_ms: int | None = None
+        delays_ms: tuple[int, ...] = ()
+        jitter: Jitter | None = None
 
     @property
     def attempts(self) -> int | None:
-        """The maximum number of calls, including the first."""
+        """The maximum number of attempts, including the first."""
         return None if self.max_retries is None else self.max_retries + 1
 
     @property
@@ -90,6 +76,33 @@ class Retry(Part):
         if self.strategy == "exponential" and self.multiplier is None:
             return {"multiplier": "2"}
         return {}
+
+
+class Retry(Backoff):
+    """Which failed calls are retried, how often, and after which delays."""
+
+    TITLE: ClassVar[str] = "Retry"
+
+    max_retries: Integer | None = optional_field(3, ge=0, le=10)
+    """Retries after the first attempt. 0 turns retries off."""
+    retry_on_statuses: tuple[Status, ...] = list_field([500, 502, 503, 429])
+    """HTTP statuses that are retried."""
+    retry_on_network_errors: YesNo | None = optional_field(True)
+    """Whether refused or broken connections and timeouts are retried."""
+    strategy: Strategy | None = optional_field("exponential")
+    """Exponential or fixed delays, or a list of delays."""
+    base_delay_ms: Integer | None = optional_field(200, ge=1, le=DAY_MS)
+    """The delay before the first retry."""
+    multiplier: Decimal | None = optional_field("2")
+    """The factor by which each delay grows (exponential only)."""
+    max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
+    """The maximum delay."""
+    delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
+    """One delay per retry, instead of a base delay. Fewer retries use the first ones."""
+    jitter: Jitter | None = optional_field("full")
+    """How much of each delay is random, so that consumers don't retry at the same moment."""
+    attempt_timeout_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
+    """The time limit of a single attempt."""
 
     def compute_longest_ms(self) -> int | None:
         """The maximum duration of a call with all attempts and delays in ms, without the total timeout."""

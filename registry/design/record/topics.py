@@ -2,9 +2,31 @@
 
 from typing import ClassVar, Literal
 
-from .base import Duration, Integer, Line, Part, list_field, optional_field
+from .base import Decimal, Duration, Integer, Line, Part, list_field, optional_field
+from .policy import DAY_MS, Backoff, Jitter, Strategy
 
 TopicKind = Literal["topic", "queue"]
+
+
+class MessageRetry(Backoff):
+    """How often a consumer tries a message again, and after which delays, before it becomes a dead letter."""
+
+    TITLE: ClassVar[str] = "Message retry"
+
+    max_retries: Integer | None = optional_field(3, ge=0, le=100)
+    """Retries after the first attempt. With 0, the first failure makes a dead letter."""
+    strategy: Strategy | None = optional_field("exponential")
+    """Exponential or fixed delays, or a list of delays."""
+    base_delay_ms: Integer | None = optional_field(200, ge=1, le=DAY_MS)
+    """The delay before the first retry."""
+    multiplier: Decimal | None = optional_field("2")
+    """The factor by which each delay grows (exponential only)."""
+    max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
+    """The maximum delay."""
+    delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
+    """One delay per retry, instead of a base delay. Fewer retries use the first ones."""
+    jitter: Jitter | None = optional_field("full")
+    """How much of each delay is random, so that consumers don't retry at the same moment."""
 
 
 class Topic(Part):
@@ -33,3 +55,5 @@ class Topic(Part):
     """The consumer groups that read it."""
     dead_letter: Line | None = optional_field("orders.events.dlq")
     """The topic or queue for messages that could not be processed."""
+    retry: MessageRetry = MessageRetry()
+    """When a message that fails is tried again."""

@@ -9,7 +9,7 @@ from ..record.base import MAX_LIST_LENGTH, Part
 from ..record.contracts import Contract
 from ..record.events import Event
 from ..record.monitoring import NO_ALERTS
-from ..record.policy import Retry
+from ..record.policy import Backoff
 from ..record.topics import Topic
 from . import renames, safe_to_repeat
 
@@ -28,6 +28,8 @@ def derive(before: DesignRecord, edited: DesignRecord) -> DesignRecord:
             record = addresses.replace(record, f"contracts.{index}", safe_to_repeat.forbid_repeats(contract))
         retry = _follow_delays(old_contract.policy.retry, contract.policy.retry)
         record = addresses.replace(record, f"contracts.{index}.policy.retry", retry)
+    for old_topic, index, topic in iter_changed(before.topics, record.topics):
+        record = addresses.replace(record, f"topics.{index}.retry", _follow_delays(old_topic.retry, topic.retry))
     return record
 
 
@@ -93,7 +95,7 @@ def _follow_event(record: DesignRecord, old_event: Event, event: Event) -> Desig
     return record
 
 
-def _follow_delays(before: Retry, retry: Retry) -> Retry:
+def _follow_delays(before: Backoff, retry: Backoff) -> Backoff:
     """The list or the base delay applies, whichever was typed last. Choosing a strategy replaces neither."""
     if retry.delays_ms and retry.delays_ms != before.delays_ms:
         return _apply_typed_delays(retry)
@@ -108,7 +110,7 @@ def _follow_delays(before: Retry, retry: Retry) -> Retry:
     return retry
 
 
-def _apply_typed_delays(retry: Retry) -> Retry:
+def _apply_typed_delays(retry: Backoff) -> Backoff:
     if retry.strategy == "explicit":
         return retry
     if not retry.uses_listed_delays and retry.delays_ms == retry.waits_ms():

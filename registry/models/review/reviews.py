@@ -418,13 +418,19 @@ class Review(models.Model):
         """Return what a signature in this role confirms."""
         if self.is_alone:
             return ALONE_MEANING
-        free_sections = [section for section in FREE_SECTIONS if section in self.section_hashes]
-        if not free_sections or ROLE_SECTIONS[role] == TYPED_SECTIONS:
+        sections = [section for section in self._list_further_sections(role) if section in self.section_hashes]
+        if not sections or ROLE_SECTIONS[role] == TYPED_SECTIONS:
             return MEANINGS[role]
-        return f"{MEANINGS[role]} This includes the {' and '.join(free_sections)}."
+        return f"{MEANINGS[role]} This includes the {' and '.join(sections)}."
+
+    def _list_further_sections(self, role: str) -> tuple[str, ...]:
+        """It is the consumer who retries a topic's messages, and keeps their order meanwhile."""
+        if role == Role.CONSUMER_LEAD and self.requirement.get("has_message_retries"):
+            return ("topics", "ordering", *FREE_SECTIONS)
+        return FREE_SECTIONS
 
     def get_hashes_to_sign(self, role: str) -> dict[str, str]:
-        sections = (*ROLE_SECTIONS[role], *FREE_SECTIONS)
+        sections = (*ROLE_SECTIONS[role], *self._list_further_sections(role))
         return {section: self.section_hashes[section] for section in sections if section in self.section_hashes}
 
     def list_groups(self, role: Role) -> list[set[str]]:

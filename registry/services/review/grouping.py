@@ -13,6 +13,7 @@ from registry.design.change_sets.summaries import Summary, find_largest_group, l
 from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import DesignRecord
+from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
 from registry.services import real_calls
 from registry.services.audit import events
@@ -60,6 +61,7 @@ def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Pr
     others = [str(consequence) for consequence in consequences if consequence.verdict != "worse"]
     for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
         others.append(f"{name}: Is a write safe to repeat? {sentences}")
+    others += [f"{name}: {sentence}" for name, sentence in list_new_order_sentences(base.record, record).items()]
     if len(record.contracts) == 1:
         others = [sentence.removeprefix(f"{record.contracts[0].name}: ") for sentence in others]
     traffic = Traffic([])

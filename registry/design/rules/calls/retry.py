@@ -11,8 +11,9 @@ from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
 from ...record.durations import format_ms, format_waits
 from ...record.findings import Repair, Severity
 from ...record.operation_policies import list_ordinary_operations
-from ...record.policy import DAY_MS, Retry
+from ...record.policy import DAY_MS, Backoff, Retry
 from ...record.repeats import UNSAFE_METHODS, Call, build_call, is_repeated, is_repeated_by_files
+from ...record.topics import MessageRetry
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_time, set_value
 from ..standard_rows import UNAVAILABLE_STATUSES
@@ -25,8 +26,8 @@ def _format_retry_count(retry: Retry) -> str:
     return "once" if retry.max_retries == 1 else f"up to {retry.max_retries} times"
 
 
-@rule("retry-delays-count", Severity.ERROR, "Fewer delays than retries", on=Retry)
-def check_delays_count(scope: Scope[Retry]) -> RuleResults:
+@rule("retry-delays-count", Severity.ERROR, "Fewer delays than retries", on=(Retry, MessageRetry))
+def check_delays_count(scope: Scope[Backoff]) -> RuleResults:
     """With explicit delays, each retry needs a delay. Fewer retries use the first delays of the list, but nothing
     says how long further retries wait.
 
@@ -43,8 +44,8 @@ def check_delays_count(scope: Scope[Retry]) -> RuleResults:
         yield "delays_ms", f"{delays} for {retries}.", fix, repair if retry.delays_ms else None
 
 
-@rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)
-def check_delays_unused(scope: Scope[Retry]) -> RuleResults:
+@rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=(Retry, MessageRetry))
+def check_delays_unused(scope: Scope[Backoff]) -> RuleResults:
     """With a base delay, the exponential and the fixed strategy calculate the waits. A list of other delays is then
     ignored, and misleads readers.
 
@@ -64,8 +65,8 @@ def check_delays_unused(scope: Scope[Retry]) -> RuleResults:
     yield "delays_ms", message, "Remove the base delay or the listed delays.", repair
 
 
-@rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
-def check_delay_range(scope: Scope[Retry]) -> RuleResults:
+@rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=(Retry, MessageRetry))
+def check_delay_range(scope: Scope[Backoff]) -> RuleResults:
     """A delay is between 1 ms and one day. With a delay of 0, a provider that has just failed is called again
     immediately.
 
@@ -78,8 +79,12 @@ def check_delay_range(scope: Scope[Retry]) -> RuleResults:
         yield "delays_ms", f"Contains {format_ms(invalid_delays[0])}.", "Write delays from 1 ms to 1 day."
 
 
-@merged_rule("Waits that do not grow", on=Retry, warnings="retry-delays-shrink retry-multiplier retry-cap-below-base")
-def check_waits_grow(scope: Scope[Retry]) -> MergedResults:
+@merged_rule(
+    "Waits that do not grow",
+    on=(Retry, MessageRetry),
+    warnings="retry-delays-shrink retry-multiplier retry-cap-below-base",
+)
+def check_waits_grow(scope: Scope[Backoff]) -> MergedResults:
     """A provider that has failed twice needs more time, not less. Otherwise it gets the most calls when it can handle
     the fewest.
 

@@ -11,6 +11,7 @@ from ...record.derived_values import derive_key, is_global
 from ...record.durations import format_ms, format_seconds
 from ...record.events import Event
 from ...record.findings import Repair, Severity
+from ...record.message_retries import sum_delays_ms
 from ...record.ordering import Ordering
 from ...record.saga import Saga
 from ...record.topics import Topic
@@ -325,6 +326,24 @@ def check_deduplication_below_retries(scope: Scope[Deduplication]) -> RuleResult
                 f"Use {format_seconds(-(-min(limits_ms) // 1_000))} or more.",
             )
             return
+
+
+@rule("message-retries-outlast-window", Severity.HINT, "Retries outlast the deduplication window", on=Topic)
+def check_retries_outlast_window(scope: Scope[Topic]) -> RuleResults:
+    """While a message waits for its retry, a duplicate of it may succeed. If that ID is deleted before the last retry,
+    the message takes effect twice.
+
+    Bad: IDs kept for 1 hour, and 3 retries after 30 minutes each. Good: IDs kept for a day.
+
+    Keep IDs for longer than all delays together, or shorten the delays.
+    """
+    deduplication, delay_ms = scope.record.deduplication, sum_delays_ms(scope.part.retry)
+    if deduplication.window is None or deduplication.strategy == "none" or not delay_ms:
+        return
+    if to_seconds(deduplication.window) * 1_000 <= delay_ms:
+        window = format_duration(deduplication.window)
+        message = f"A message is retried for up to {format_ms(delay_ms)}, but IDs are only kept for {window}."
+        yield "retry.max_retries", message, "Keep IDs for longer, or shorten the delays."
 
 
 @rule("check-then-insert", Severity.WARNING, "Event ID not inserted first", on=Deduplication)

@@ -19,6 +19,7 @@ from registry.design.record.policy import (
     RetryBudget,
     Timeouts,
 )
+from registry.design.record.topics import MessageRetry
 
 from .cells import (
     PLACEHOLDER,
@@ -318,6 +319,12 @@ def _list_overrides(part: str, overrides: Part) -> Iterator[tuple[str, str]]:
             text = spec.format_value(stored)
         label = f"{labels.format_field(part)}: {labels.format_field(spec.name)}"
         yield label, RawMarkdown(f"{text} {spec.unit}".strip())
+
+
+def format_message_retry(retry: MessageRetry) -> RawMarkdown | None:
+    """Return one cell, such as `Max retries: 3; Base delay: 500 ms`."""
+    settings = [f"{label.removeprefix('Retry: ')}: {text}" for label, text in _list_overrides("retry", retry)]
+    return RawMarkdown("; ".join(settings)) if settings else None
 
 
 def _format_scalar(value: Any) -> str:

@@ -31,6 +31,7 @@ from .cells import (
     write_lines,
     write_table,
 )
+from .contracts import format_message_retry
 from .notes import BlockEnd, Piece, locate_items
 
 SIGNS = {"above": ">", "below": "<", "equals": "=="}
@@ -112,10 +113,11 @@ def write_events(record: DesignRecord) -> Iterator[Piece]:
             topic.replication_factor,
             escape_name(topic.key),
             escape_name(topic.dead_letter),
+            format_message_retry(topic.retry),
         )
         for topic in record.topics
     ]
-    optional_columns = ("Kind", "Broker", "Replicas", "Key", "Dead letters")
+    optional_columns = ("Kind", "Broker", "Replicas", "Key", "Dead letters", "Message retries")
     yield write_table(
         ("Topic/Queue", "Partitions", "Retention", "Consumers", "Producer"), topics, optional=optional_columns
     )

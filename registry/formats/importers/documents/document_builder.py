@@ -31,7 +31,7 @@ LIVE_FIELDS = {
     "contract.base_urls": ("url",),
     "contract.errors": ("action",),
     "operation": ("path",),
-    "topics": ("broker", "kind", "key", "dead_letter"),
+    "topics": ("broker", "kind", "key", "dead_letter", "retry"),
     "ordering": ("guarantee", "scope"),
     "deduplication": ("window",),
     "monitoring.tracing": ("headers", "sampling"),

@@ -7,6 +7,7 @@ from pydantic.fields import FieldInfo
 from registry.design.quantities import get_quantity
 from registry.design.record import labels
 from registry.design.record.policy import LIVE_PARTS, EnvironmentPolicy, OperationPolicy
+from registry.design.record.topics import MessageRetry
 
 from .blocks import strip_markdown
 from .phrases import find_exact_choice, parse_flag
@@ -25,6 +26,19 @@ def parse_setting(label: str, value: str) -> tuple[str, str, Any] | None:
             if title + labels.format_field(field) == label:
                 return part, field, _parse_value(field, info, strip_markdown(value))
     return None
+
+
+def parse_message_retry(cell: str) -> dict[str, Any] | None:
+    """Read `Max retries: 3; Base delay: 500 ms`. Return None unless every setting in it is known, and stated once."""
+    fields = {labels.format_field(name).casefold(): name for name in MessageRetry.model_fields}
+    retry = {}
+    for setting in strip_markdown(cell).split(";"):
+        label, _, text = setting.partition(":")
+        name = fields.pop(label.strip().casefold(), None)
+        if name is None:
+            return None
+        retry[name] = _parse_value(name, MessageRetry.model_fields[name], text.strip())
+    return {"retry": retry}
 
 
 def _parse_value(field: str, info: FieldInfo, text: str) -> Any:

@@ -18,7 +18,7 @@ from .measures import append_unit, build_window_parser
 from .parsed_values import ExplicitItem
 from .phrases import CHOICES
 from .remarks import has_remark, move_remark_to_notes
-from .settings import parse_setting
+from .settings import parse_message_retry, parse_setting
 from .synonyms import to_template_columns, to_template_label
 from .template import (
     LIMIT_ACTIONS,
@@ -299,6 +299,8 @@ class TableReader(DocumentBuilder, ABC):
         return item, lines_by_field
 
     def find_column_parser(self, place: str, column: str) -> ValueParser | None:
+        if (place, column) == ("topics", "message retries"):
+            return parse_message_retry
         return TABLES[place][1].get(column)
 
 

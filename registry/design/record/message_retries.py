@@ -1,0 +1,53 @@
+"""What the retries of a topic's messages mean for the rest of the record."""
+
+from . import DesignRecord
+from .durations import format_ms
+from .topics import MessageRetry, Topic
+
+
+def list_retried_topics(record: DesignRecord) -> list[Topic]:
+    """Return those that state a number of retries, which may be 0."""
+    return [topic for topic in record.topics if topic.retry.max_retries is not None]
+
+
+def sum_delays_ms(retry: MessageRetry) -> int:
+    return sum(retry.waits_ms() or ())
+
+
+def holds_dead_letters(record: DesignRecord, topic: Topic) -> bool:
+    queues = {record.topology.dead_letter_queue, *(other.dead_letter for other in record.topics)}
+    return topic.name is not None and topic.name in queues
+
+
+def find_readers(record: DesignRecord, topic: Topic) -> set[str]:
+    """Return the systems that its events name, or else the parties on the other side."""
+    readers: set[str] = set()
+    for event in record.events:
+        if event.topic == topic.name:
+            readers.update(event.consumed_by)
+    systems = {party.system for party in record.parties if party.system}
+    if not readers and topic.producer in systems:
+        readers = systems - {topic.producer}
+    return readers or {party.system for party in record.parties if party.system and party.role == "consumer"}
+
+
+def describe_order(record: DesignRecord, topic: Topic) -> str:
+    """Say what the retries mean for strict order. Return "" if the topic lacks either."""
+    guarantee = next((ordering.guarantee for ordering in record.ordering if ordering.topic == topic.name), None)
+    if guarantee != "strict" or topic.retry.max_retries is None:
+        return ""
+    if topic.retry.max_retries == 0:
+        return "Despite strict order, later messages pass one that becomes a dead letter."
+    delay_ms = sum_delays_ms(topic.retry)
+    delays = f", with delays of up to {format_ms(delay_ms)} in all" if delay_ms else ""
+    return (
+        f"For strict order, the consumer must hold back later messages while it retries one{delays}. "
+        "They pass it once it is a dead letter."
+    )
+
+
+def list_new_order_sentences(before: DesignRecord | None, record: DesignRecord) -> dict[str, str]:
+    """Return those that the signers haven't signed yet, by topic."""
+    signed = {topic.name: describe_order(before, topic) for topic in list_retried_topics(before)} if before else {}
+    sentences = {topic.name or "": describe_order(record, topic) for topic in list_retried_topics(record)}
+    return {name: sentence for name, sentence in sentences.items() if sentence and sentence != signed.get(name)}
