@@ -127,7 +127,7 @@ def _list_systems(record: DesignRecord) -> set[str | None]:
     slugs.update(topic.producer for topic in record.topics)
     slugs.update(step.service for step in record.saga.steps)
     for contract in record.contracts:
-        slugs.update((contract.consumer, contract.provider))
+        slugs.update((contract.consumer, contract.provider, contract.through))
     for event in record.events:
         slugs.update((event.published_by, *event.consumed_by))
     return slugs

@@ -40,7 +40,7 @@ class ContractBlock(Block):
         return node["base_urls"].children
 
     def summarize(self, node: Node) -> str:
-        protocol = labels.format_choice(node.stored.protocol or "")
+        protocol = labels.name_protocol(node.stored.protocol, node.stored.protocol_name)
         if node.stored.operations:
             return f"{protocol}, {format_count(len(node.stored.operations), 'operation')}"
         return protocol

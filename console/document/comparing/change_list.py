@@ -116,7 +116,7 @@ def _describe(node: Node, view: DocumentView) -> SafeString:
     if node.spec.name == "sha256":
         return escape("another file")
     old, new = marking.format_sides(node, view)
-    is_url = node.spec.name in ("url", "token_endpoint", "location")
+    is_url = node.spec.name in ("url", "token_endpoint", "location", "address")
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
         return marking.mark_change(node, view)
     if old and new and node.spec.kind == "code" and node.spec.language != "markdown":

@@ -20,7 +20,16 @@ from console.templatetags.notes import note_html
 _LONG_WORD = re.compile(r"[^\s-]{21}")
 """Only these may break anywhere. A table would otherwise squeeze short words too."""
 _BLANK = re.compile(r'class="(?:value|entry)[a-z -]* is-blank[^<>]*>')
-_LITERAL_FIELDS = ("url", "token_endpoint", "header", "idempotency_header", "scopes", "webhook", "file_pattern")
+_LITERAL_FIELDS = (
+    "url",
+    "address",
+    "token_endpoint",
+    "header",
+    "idempotency_header",
+    "scopes",
+    "webhook",
+    "file_pattern",
+)
 MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
 
 

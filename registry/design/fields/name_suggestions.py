@@ -17,6 +17,7 @@ CHOICES: dict[tuple[type[Part], str], str] = {
     (Party, "team"): "teams",
     (Contract, "consumer"): "systems",
     (Contract, "provider"): "systems",
+    (Contract, "through"): "systems",
     (Event, "published_by"): "systems",
     (Event, "consumed_by"): "systems",
     (Saga, "orchestrator"): "systems",

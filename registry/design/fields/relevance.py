@@ -10,6 +10,7 @@ CALLS = ("rest", "grpc", "graphql", "websocket", "soap")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "idempotency_header"): (*CALLS, "amqp", "other"),
     (Contract, "expected_requests_per_minute"): (*CALLS, "amqp", "database", "other"),
+    (Contract, "address"): ("database", "other"),
     (Contract, "base_urls"): (*CALLS, "amqp", "other"),
     (Contract, "operations"): ("rest", "grpc"),
     (Contract, "errors"): CALLS,

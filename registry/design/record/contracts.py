@@ -339,10 +339,16 @@ class Contract(Part):
     """The contract's name. Services fetch their settings by this name."""
     protocol: Protocol | None = optional_field("rest")
     """The protocol."""
+    protocol_name: Line | None = optional_field("HL7 v2 over MLLP", protocol="other")
+    """What the protocol is called, if it is none of the choices."""
     consumer: Slug | None = optional_field("order-service")
     """The system that calls or reads."""
     provider: Slug | None = optional_field("payment-service")
     """The system that responds or publishes."""
+    through: Slug | None = optional_field("edge-gateway", title="Gateway or middleware")
+    """The system of the catalog that this contract's traffic passes through. It gets no rights, and doesn't sign."""
+    address: Line | None = optional_field("mllp://lab.example.com:6661")
+    """Where the provider is reached, with any scheme. Only people read it: it is never called or served."""
     idempotent: YesNo | None = optional_field(True)
     """Whether repeating a request has no further effect."""
     idempotent_by_nature: YesNo | None = optional_field(True, title="Idempotent by its nature")

@@ -60,6 +60,13 @@ def format_choice(value: str) -> str:
     return _LABELS.get(value) or (value if value.isupper() else value.replace("_", " ").capitalize())
 
 
+def name_protocol(protocol: str | None, own_name: str | None) -> str:
+    """A name that remains after another protocol was chosen doesn't count."""
+    if protocol == "other" and own_name:
+        return own_name
+    return format_choice(protocol or "")
+
+
 def format_protocol(contract: Contract) -> str:
     """Return the display name of a contract's protocol. REST is only called HTTPS if its addresses say so."""
     schemes = {base_url.url.partition("://")[0] for base_url in contract.base_urls if base_url.url}

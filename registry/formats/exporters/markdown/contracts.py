@@ -62,6 +62,9 @@ def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
     )
     by_nature = contract.idempotent_by_nature
     yield write_bullets(
+        ("Protocol name", contract.protocol_name),
+        ("Gateway or middleware", contract.through),
+        ("Provider's address", escape_words(contract.address, "://|www") if contract.address else None),
         ("Idempotent by its nature", None if by_nature is None else _format_scalar(by_nature)),
         ("Idempotency key lifetime", format_iso_duration(contract.idempotency_key_lifetime)),
         ("Expected load", format_quantity(contract.expected_requests_per_minute, " requests per minute")),

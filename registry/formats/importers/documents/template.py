@@ -165,6 +165,9 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "topology": {format_label(field): ("topology", single_parser(field)) for field in topology.Topology.model_fields},
     "contract": {
         "protocol": ("contract", build_choice_parser("protocol", contracts.Protocol)),
+        "protocol name": ("contract", single_parser("protocol_name")),
+        "gateway or middleware": ("contract", single_parser("through", parse_system)),
+        "provider's address": ("contract", single_parser("address")),
         "direction": ("contract", parse_direction),
         "idempotency": ("contract", parse_idempotency),
         **{
