@@ -4,14 +4,16 @@ from dataclasses import asdict
 from typing import Any
 
 from api.live import report_shapes
-from registry.delivery.features import REFUSED_CALLS, WHOLE_CALLS
+from registry.delivery.features import MESSAGE_RETRIES, REFUSED_CALLS, WHOLE_CALLS
 from registry.delivery.report_store import Allotments
 from registry.delivery.reports import (
     LATENCY_BUCKETS_MS,
     MAX_CONTRACT_NAME_LENGTH,
+    MAX_TOPIC_NAME_LENGTH,
     Breaker,
     Counters,
     IntegrationReport,
+    MessageCounts,
     Refusal,
     ShareRequest,
     WholeCalls,
@@ -58,6 +60,10 @@ def list_warnings(
     if len(unserved) < sum(map(len, report.unserved.values())):
         limits = f"{MAX_NAMES} names, each a plain line of at most {MAX_CONTRACT_NAME_LENGTH} characters"
         warnings.append(f"Some unserved calls were left out. A report may have {limits}.")
+    for slug, reported in integrations.items():
+        if len(reported.messages) < len(report.integrations[slug].messages):
+            rule = f"Name each pair of topic and group once, in lines of at most {MAX_TOPIC_NAME_LENGTH} characters."
+            warnings.append(f"Some messages of {slug} were left out. {rule}")
     return warnings
 
 
@@ -73,6 +79,8 @@ def build_answer(allotments: Allotments, interval_s: int, features: frozenset[st
         answer["accepts_whole_calls"] = True
     if REFUSED_CALLS in features:
         answer["accepts_refused"] = True
+    if MESSAGE_RETRIES in features:
+        answer["accepts_messages"] = True
     shares: dict[str, dict[str, Any]] = {}
     for slug, by_contract in allotments.items():
         for contract, allotment in by_contract.items():
@@ -90,7 +98,18 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
         breakers={name: Breaker(**vars(breaker)) for name, breaker in report.breakers.items()},
         counters={name: _convert_counters(counters) for name, counters in report.counters.items()},
         shares={name: ShareRequest(**vars(share)) for name, share in report.shares.items()},
+        messages=_convert_messages(report.messages),
     )
+
+
+def _convert_messages(reports: list[report_shapes.MessageReport]) -> dict[tuple[str, str], MessageCounts]:
+    """A name that no record can have is left out, so that it doesn't cost the rest of the report."""
+    messages: dict[tuple[str, str], MessageCounts] = {}
+    for report in reports:
+        names = report.topic, report.group
+        if all(len(name) <= MAX_TOPIC_NAME_LENGTH and name.isprintable() for name in names):
+            messages.setdefault(names, MessageCounts(report.processed, report.duplicates, report.retried, report.dead))
+    return messages
 
 
 def _convert_counters(report: report_shapes.CounterReport) -> Counters:

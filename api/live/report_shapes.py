@@ -5,7 +5,7 @@ from typing import Literal
 from pydantic import Field
 
 from api.shapes import ReleaseNumber, Shape, Timestamp, Total
-from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS, MAX_MESSAGE_COUNTS
 from registry.delivery.shares import Share
 from registry.design.record.base import TimeZone
 
@@ -110,6 +110,23 @@ class ShareReport(Shape):
     """True if the instance is stopping and returns its share."""
 
 
+class MessageReport(Shape):
+    """What one consumer group did with the messages of one topic since the instance started."""
+
+    topic: str = Field(examples=["orders.events"])
+    """The topic's name in the record."""
+    group: str = Field(examples=["payment-workers"])
+    """The consumer group."""
+    processed: Total = 0
+    """Messages whose effect was committed."""
+    duplicates: Total = 0
+    """Messages that were skipped, because their ID was known."""
+    retried: Total = 0
+    """Failed attempts after which a retry was due."""
+    dead: Total = 0
+    """Messages that became dead letters."""
+
+
 class IntegrationReport(Shape):
     """An instance's status for one integration."""
 
@@ -127,6 +144,8 @@ class IntegrationReport(Shape):
     """The totals by contract."""
     shares: dict[str, ShareReport] = Field(default={}, max_length=50)
     """The requests for shares by contract."""
+    messages: list[MessageReport] = Field(default=[], max_length=MAX_MESSAGE_COUNTS)
+    """The totals by topic and group. Registries that don't return `accepts_messages` refuse it."""
 
 
 class InstanceReport(Shape):
@@ -161,6 +180,8 @@ class ReportTaken(Shape):
     """Whether counters may contain `refused`. Only for a client with the feature `refused-calls`."""
     accepts_whole_calls: bool | None = None
     """Whether reports may contain `whole_calls` and `unserved`. Only for a client with the feature `whole-calls`."""
+    accepts_messages: bool | None = None
+    """Whether reports may contain `messages`. Only for a client with the feature `message-retries`."""
     warnings: list[str] | None = None
     """What was left out of the report, and why. Absent if nothing was."""
     shares: dict[str, dict[str, Share]] | None = None

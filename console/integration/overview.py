@@ -143,7 +143,9 @@ def _name_todays_teams(record: DesignRecord, contacts: list[Contact]) -> DesignR
 
 def _list_renewed_parts(charts: list[history_charts.Chart]) -> str:
     headings = [f"#chart-heading-{number}" for number in range(len(charts))]
-    return ",".join(("", "#topology:innerHTML", "#concerns", "#reading-period", "#promise-list", *headings))
+    return ",".join(
+        ("", "#topology:innerHTML", "#concerns", "#reading-period", "#promise-list", "#messages", *headings)
+    )
 
 
 def _apply_override(record: DesignRecord, evidence: Evidence | None) -> DesignRecord:
@@ -165,6 +167,7 @@ def _describe_promises(evidence: Evidence, by: Person) -> dict[str, Any]:
         "promises": own_lines,
         "shared_gaps": list({line.evidence: line for line in lines if line.is_installation_wide}.values()),
         "gap_count": sum(line.state != State.HOLDS for line in own_lines),
+        "consumption": evidence.consumption,
         "served_version": evidence.release.revision.version,
     }
 

@@ -1,6 +1,6 @@
 """The settings that older clients ignore. A client names those that it obeys in `X-Settings-Features`."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 ROLLOUTS, GRANTS = "rollouts", "grants"
@@ -11,6 +11,8 @@ SIGNED_MODE = "signed-mode"
 REFUSED_CALLS = "refused-calls"
 WHOLE_CALLS = "whole-calls"
 """Not a setting: the instance can time calls to the end of their body, and asks whether it may report that."""
+MESSAGE_RETRIES = "message-retries"
+"""The instance obeys the retries of topics, and asks whether it may report its messages."""
 SETTINGS = {
     "operations": ("operations", "operation policies"),
     "retry-budget": ("retry_budget.share_percent", "the retry budget"),
@@ -26,7 +28,7 @@ SETTINGS = {
 def parse_features(header: str) -> frozenset[str]:
     """Return the known features in a header."""
     names = frozenset(name.strip() for name in header.split(","))
-    return names & {ROLLOUTS, GRANTS, LAST_REPORT, SIGNED_MODE, WHOLE_CALLS, REFUSED_CALLS, *SETTINGS}
+    return names & {ROLLOUTS, GRANTS, LAST_REPORT, SIGNED_MODE, WHOLE_CALLS, REFUSED_CALLS, MESSAGE_RETRIES, *SETTINGS}
 
 
 def has_newer_settings(settings: Mapping[str, Any]) -> bool:
@@ -34,14 +36,22 @@ def has_newer_settings(settings: Mapping[str, Any]) -> bool:
     return any(any(_is_stated(contract, path) for contract in contracts) for path, _ in SETTINGS.values())
 
 
-def list_ignored(settings: Mapping[str, Any], system: str, features: list[str]) -> list[str]:
-    """Return the names of the settings that a client of this system with these features ignores in its calls."""
+def list_ignored(
+    settings: Mapping[str, Any], system: str, features: list[str], retrying_systems: Collection[str]
+) -> list[str]:
+    """Return the names of the settings that a client of this system with these features ignores.
+
+    `retrying_systems` read a topic with retries.
+    """
     contracts = [contract for contract in settings["contracts"].values() if contract.get("consumer", system) == system]
-    return [
+    labels = [
         label
         for feature, (path, label) in SETTINGS.items()
         if feature not in features and any(_is_stated(contract, path) for contract in contracts)
     ]
+    if system in retrying_systems and MESSAGE_RETRIES not in features:
+        labels.append("the retries of messages")
+    return labels
 
 
 def _is_stated(contract: Mapping[str, Any], path: str) -> bool:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from pydantic_core import from_json, to_json
 
-from . import share_store, totals, unserved_store
+from . import message_store, share_store, totals, unserved_store
 from .features import GRANTS, REFUSED_CALLS, ROLLOUTS, WHOLE_CALLS
 from .increases import Addition, advance_totals
 from .reports import (
@@ -61,10 +61,10 @@ _LOCK_INSTANCES = """
 # A report stands in for the totals of its process if these are empty, or were stored by the previous release.
 _READ_PREVIOUS = """
     WITH process (instance_id, started_at) AS (SELECT * FROM unnest(%(ids)s::bigint[], %(starts)s::timestamptz[]))
-    SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text
+    SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text, messages::text
     FROM process JOIN registry_processtotal USING (instance_id, started_at)
     UNION ALL
-    SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text
+    SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text, '[]'
     FROM process JOIN registry_instancereport report USING (instance_id)
     WHERE reported_at >= started_at AND NOT EXISTS (
         SELECT FROM registry_processtotal
@@ -76,15 +76,16 @@ _SAVE_REPORTS = """
     WITH report AS (
         SELECT * FROM json_to_recordset(%(rows)s::json) AS sent (instance bigint, started_at timestamptz,
             integration bigint, environment bigint, release bigint, content_hash text, applied_at timestamptz,
-            refused_number bigint, refused_reason text, breakers jsonb, counters jsonb, shares jsonb, last_calls jsonb)
+            refused_number bigint, refused_reason text, breakers jsonb, counters jsonb, shares jsonb, last_calls jsonb,
+            messages jsonb)
     ), totals AS (
-        INSERT INTO registry_processtotal
-            (instance_id, started_at, integration_id, reported_at, release_number, counters, shares, last_calls)
-        SELECT instance, started_at, integration, %(now)s, release, counters, shares, last_calls
-        FROM report WHERE counters <> '{}' OR shares <> '{}'
+        INSERT INTO registry_processtotal (instance_id, started_at, integration_id, reported_at, release_number,
+            counters, shares, last_calls, messages)
+        SELECT instance, started_at, integration, %(now)s, release, counters, shares, last_calls, messages
+        FROM report WHERE counters <> '{}' OR shares <> '{}' OR messages <> '[]'
         ON CONFLICT (instance_id, started_at, integration_id) DO UPDATE SET reported_at = EXCLUDED.reported_at,
             release_number = EXCLUDED.release_number, counters = EXCLUDED.counters, shares = EXCLUDED.shares,
-            last_calls = EXCLUDED.last_calls
+            last_calls = EXCLUDED.last_calls, messages = EXCLUDED.messages
     )
     INSERT INTO registry_instancereport (instance_id, integration_id, environment_id, reported_at, release_number,
         content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares)
@@ -129,6 +130,7 @@ class Previous:
     reported_at: datetime | None = None
     counters: Mapping[str, Any] = field(default_factory=dict)
     shares: Mapping[str, Any] = field(default_factory=dict)
+    messages: message_store.StoredTotals = ()
 
 
 Places = dict[tuple[str, str, str], ReportTarget]
@@ -145,6 +147,7 @@ class Batch:
     additions: dict[totals.ContractKey, list[Addition]] = field(default_factory=lambda: defaultdict(list))
     senders: dict[totals.ContractKey, list[tuple[int, str]]] = field(default_factory=lambda: defaultdict(list))
     """For each of the additions, the ID of its system and the slug of the integration."""
+    messages: list[dict[str, Any]] = field(default_factory=list)
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
 
@@ -184,8 +187,11 @@ class Batch:
             shares[contract] = asdict(request)
         for contract in previous.shares.keys() - reported.shares.keys():
             self._give_back(report, (*place[:3], contract), previous.shares[contract])
+        messages, new_messages = message_store.advance(reported.messages, previous.messages)
+        for row in new_messages if is_counted else ():
+            self.messages.append(row | {"integration": place.integration_id, "environment": place.environment_id})
         process = {"instance": instance_id, "started_at": report.started_at.astimezone(UTC)}
-        counts = {"counters": counters, "shares": shares, "last_calls": last_calls}
+        counts = {"counters": counters, "shares": shares, "last_calls": last_calls, "messages": messages}
         self.rows.append(_build_row(reported, place) | process | counts)
 
     def _give_back(self, report: Report, key: LimitKey, last_use: Mapping[str, Any]) -> None:
@@ -226,6 +232,7 @@ def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interva
         if report.unserved
     ]
     _add_calls(cursor, batch, reporters)
+    message_store.add(cursor, batch.messages, now)
     allotments = share_store.divide_limits(cursor, batch.claims, now, interval_s)
     return [_select_allotments(report, places, allotments) for report in reports]
 
@@ -275,8 +282,8 @@ def _read_previous(cursor: Any, reports: Sequence[Report], instance_ids: list[in
     """Return what the processes of these reports last reported, by the IDs of the instance and the integration."""
     cursor.execute(_READ_PREVIOUS, {"ids": instance_ids, "starts": [report.started_at for report in reports]})
     previous: dict[int, dict[int, Previous]] = defaultdict(dict)
-    for instance_id, integration_id, release, reported_at, counters, shares in cursor.fetchall():
-        previous[instance_id][integration_id] = Previous(release, reported_at, from_json(counters), from_json(shares))
+    for instance_id, integration_id, release, reported_at, *json_columns in cursor.fetchall():
+        previous[instance_id][integration_id] = Previous(release, reported_at, *map(from_json, json_columns))
     return previous
 
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from itertools import zip_longest
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from registry.design.alerts.signals import LATENCY_BUCKETS_MS as LATENCY_BUCKETS_MS
 
@@ -12,6 +12,8 @@ BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_clo
 MAX_CONTRACTS = 50
 """The maximum number of contracts per integration."""
 MAX_CONTRACT_NAME_LENGTH = 100
+MAX_MESSAGE_COUNTS = 200
+MAX_TOPIC_NAME_LENGTH = 300
 MAX_REASON_LENGTH = 500
 SILENT_RETENTION = timedelta(hours=24)
 """How long instances that stopped reporting remain visible, and their totals are kept."""
@@ -96,6 +98,13 @@ class ShareRequest:
     quota_time_zone: str | None = None
 
 
+class MessageCounts(NamedTuple):
+    processed: int = 0
+    duplicates: int = 0
+    retried: int = 0
+    dead: int = 0
+
+
 @dataclass(frozen=True, slots=True)
 class IntegrationReport:
     """What an instance reports about one integration."""
@@ -107,6 +116,8 @@ class IntegrationReport:
     breakers: Mapping[str, Breaker] = field(default_factory=dict)
     counters: Mapping[str, Counters] = field(default_factory=dict)
     shares: Mapping[str, ShareRequest] = field(default_factory=dict)
+    messages: Mapping[tuple[str, str], MessageCounts] = field(default_factory=dict)
+    """Totals since the start of the instance, by topic and consumer group."""
 
     @property
     def contract_names(self) -> set[str]:

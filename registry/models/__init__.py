@@ -49,6 +49,7 @@ from .monitoring.alerts import Alert
 from .monitoring.disruptions import Disruption, DisruptionWatch
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
+from .monitoring.messages import MessageHour
 from .monitoring.observations import Measurement, Observation
 from .monitoring.promises import PromiseSummary
 from .monitoring.scenarios import ScenarioResult

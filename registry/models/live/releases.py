@@ -8,6 +8,9 @@ from django.db import models
 from django.db.models import BinaryField, Exists, F, Func, OuterRef, Q, Value
 from django.db.models.functions import Concat
 
+from registry.delivery import features
+from registry.design.record.message_retries import find_readers, list_retried_topics
+
 from ..accounts.people import Person
 from ..audit import Event
 from ..authoring.integrations import Integration
@@ -106,6 +109,17 @@ class Release(models.Model):
     @cached_property
     def settings(self) -> dict[str, Any]:
         return dict(json.loads(bytes(self.body)))
+
+    @cached_property
+    def retrying_systems(self) -> set[str]:
+        """Those that read a topic with retries."""
+        if not any("retry" in topic for topic in self.settings.get("topics", {}).values()):
+            return set()
+        record = self.revision.record
+        return set().union(*(find_readers(record, topic) for topic in list_retried_topics(record)))
+
+    def list_ignored(self, system: str, known_features: list[str]) -> list[str]:
+        return features.list_ignored(self.settings, system, known_features, self.retrying_systems)
 
     @property
     def has_retries(self) -> bool:

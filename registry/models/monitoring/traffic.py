@@ -20,6 +20,8 @@ class ProcessTotal(models.Model):
     shares = models.JSONField()
     last_calls = models.JSONField(default=dict, db_default={})
     """What its last report added, by contract: the number of calls, and how many of them failed or were rejected."""
+    messages = models.JSONField(default=list, db_default=[])
+    """See `registry.delivery.message_store`."""
 
     class Meta:
         constraints = (

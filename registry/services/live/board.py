@@ -2,12 +2,10 @@
 number of instances.
 """
 
-import json
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
 
 from django.db import connection
 from django.db.models import Case, Count, Prefetch, Q, Value, When, prefetch_related_objects
@@ -199,14 +197,12 @@ def list_instance_statuses(
     )
     rows = list(reports.select_related("instance__system").order_by(urgency, "instance__name", "id")[:limit])
     numbers = _list_newer_releases(integration, environment, rows)
-    settings = _read_settings(release) if rows else {"contracts": {}}
-    return [_build_instance_status(report, served_release, settings, numbers, now) for report in rows]
+    return [_build_instance_status(report, served_release, release, numbers, now) for report in rows]
 
 
 def count_ignoring_instances(integration: Integration, release: Release) -> list[tuple[list[str], int]]:
     """Return the sets of served settings that reporting instances ignore, each with the number of those instances."""
-    settings = _read_settings(release)
-    if not features.has_newer_settings(settings):
+    if not features.has_newer_settings(release.settings) and not release.retrying_systems:
         return []
     reports = InstanceReport.objects.filter(
         integration=integration, environment=release.environment_id, reported_at__gte=timezone.now() - SILENT_AFTER
@@ -214,18 +210,14 @@ def count_ignoring_instances(integration: Integration, release: Release) -> list
     clients = reports.values_list("instance__system__slug", "instance__features").annotate(count=Count("id"))
     counts: Counter[tuple[str, ...]] = Counter()
     for system, known_features, count in clients.order_by():
-        counts[tuple(features.list_ignored(settings, system, known_features))] += count
+        counts[tuple(release.list_ignored(system, known_features))] += count
     return [(list(names), count) for names, count in sorted(counts.items()) if names]
-
-
-def _read_settings(release: Release | None) -> dict[str, Any]:
-    return dict(json.loads(bytes(release.body))) if release else {"contracts": {}}
 
 
 def _build_instance_status(
     report: InstanceReport,
     served_release: ServedRelease | None,
-    settings: Mapping[str, Any],
+    release: Release | None,
     numbers: list[tuple[int, datetime]],
     now: datetime,
 ) -> InstanceStatus:
@@ -237,7 +229,7 @@ def _build_instance_status(
     if report.release_number is not None and state in ("behind", "refused"):
         since = next((at for number, at in numbers if number > report.release_number), None)
     is_late = state == "behind" and since is not None and now - since > uptake.GRACE_PERIOD
-    ignored_settings = features.list_ignored(settings, report.instance.system.slug, report.instance.features)
+    ignored_settings = release.list_ignored(report.instance.system.slug, report.instance.features) if release else []
     return InstanceStatus(report, state, since, is_late, ignored_settings)
 
 

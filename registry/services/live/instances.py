@@ -31,7 +31,7 @@ from registry.models import (
     System,
 )
 from registry.models.live.instances import LEDGER_RETENTION, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
-from registry.models.monitoring import minutes
+from registry.models.monitoring import messages, minutes
 from registry.services.validation import Validator
 
 __all__ = ["Breaker", "BreakerState", "Counters", "IntegrationReport", "Refusal", "prune", "report"]
@@ -82,6 +82,7 @@ def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     """
     now = at or timezone.now()
     minutes.prune(now - TRAFFIC_RETENTION, silent_since=now - SILENT_RETENTION)
+    messages.prune(now)
     SharedLimit.objects.filter(updated_at__lt=now - LEDGER_RETENTION).delete()
     expired = Instance.objects.filter(seen_at__lt=now - SILENT_RETENTION).order_by("seen_at")
     deleted_count = 0

@@ -7,7 +7,6 @@ from datetime import datetime
 from django.db.models import Max, Q
 from django.utils import timezone
 
-from registry.delivery import features
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.subject import ServedVersion, Subject
 from registry.models import (
@@ -26,6 +25,7 @@ from registry.models import (
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
+from registry.models.monitoring.messages import Consumption, load_consumption
 from registry.services.live import board, standing_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
@@ -52,6 +52,7 @@ class Evidence:
     topics: dict[tuple[str, str], ObservedTopic] = field(default_factory=dict)
     """By the slug of the broker, and the name."""
     sources: list[DeadLetterSource] = field(default_factory=list)
+    consumption: list[Consumption] = field(default_factory=list)
 
     @property
     def record(self) -> DesignRecord:
@@ -100,7 +101,7 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
         evidence = by_id[key]
         evidence.reported_at = reported_at
         if reported_at >= timezone.now() - SILENT_AFTER:
-            evidence.ignored_settings.update(features.list_ignored(evidence.release.settings, system, known_features))
+            evidence.ignored_settings.update(evidence.release.list_ignored(system, known_features))
 
 
 def _add_calls(by_id: dict[int, Evidence], environment: Environment) -> None:
@@ -152,6 +153,8 @@ def _add_topics(by_id: dict[int, Evidence], environment: Environment) -> None:
             names |= {topic.name, topic.dead_letter}
     if not names:
         return
+    for key, consumption in load_consumption(by_id, environment, timezone.now()).items():
+        by_id[key].consumption = consumption
     brokers = dict(Broker.objects.filter(environment=environment, is_active=True).values_list("pk", "slug"))
     rows = ObservedTopic.objects.filter(broker__in=brokers, name__in=names)
     topics = {(brokers[row.broker_id], row.name): row for row in rows}

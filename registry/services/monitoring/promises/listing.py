@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.design.record import DesignRecord
 from registry.models import Person
-from registry.services.monitoring.promises import alerts, service_levels, settings, testing, topics
+from registry.services.monitoring.promises import alerts, consumers, service_levels, settings, testing, topics
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State
 
@@ -19,6 +19,7 @@ CHECKS = (
     alerts.check_alerts,
     testing.check_synthetic_checks,
     testing.check_results,
+    consumers.check_deduplication,
     topics.check_topics,
 )
 INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
@@ -28,6 +29,7 @@ PLURALS = {
     Kind.SYNTHETIC_CHECK: ("synthetic checks", "pass"),
     Kind.PACT: ("pacts", "are verified"),
     Kind.SCENARIO: ("test scenarios", "pass"),
+    Kind.DEDUPLICATION: ("consumers", "skip duplicates"),
     Kind.TOPIC: ("topics", "exist as signed"),
     Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "are watched"),
 }

@@ -22,6 +22,7 @@ class Kind(StrEnum):
     SYNTHETIC_CHECK = "synthetic_check"
     PACT = "pact"
     SCENARIO = "scenario"
+    DEDUPLICATION = "deduplication"
     TOPIC = "topic"
     DEAD_LETTER_QUEUE = "dead_letter_queue"
 

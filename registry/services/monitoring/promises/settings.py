@@ -5,8 +5,10 @@ from datetime import datetime
 from functools import partial
 
 from registry.delivery.uptake import GRACE_PERIOD
+from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
+from registry.design.record.message_retries import list_retried_topics
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
@@ -17,6 +19,9 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     release, counts = evidence.release, evidence.uptake.counts
     served = release.settings["contracts"].values()
     names = [name for part, name in PARTS.items() if any(contract.get(part) for contract in served)]
+    retried_topics = {topic.name or "" for topic in list_retried_topics(record)}
+    if retried_topics:
+        names.append("retries of messages")
     if not names:
         return
     promise = partial(Promise, Kind.SETTINGS, "overview", f"Services apply the signed {join_words(names)}")
@@ -45,6 +50,8 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.NOT_KNOWN, "No instance reports any more")
     elif counts.get("on", 0) < running:
         yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}")
+    elif uncounted := retried_topics - {consumption.topic for consumption in evidence.consumption}:
+        yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
         yield reported(State.HOLDS, f"{running:,} of {instances}{silent}")

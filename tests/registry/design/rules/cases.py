@@ -2123,6 +2123,17 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"topics.0.retry": {"max_retries": 20, "strategy": "fixed", "base_delay_ms": 86_400_000}},
+        [
+            (
+                "message-retries-outlast-window",
+                "topics[payments.events].retry.max_retries",
+                "A message is retried for up to 20 days, but IDs are only kept for 14 days.",
+                "Keep IDs for longer, or shorten the delays.",
+            )
+        ],
+    ),
+    (
         {"deduplication.window": "PT6S", "topics": []},
         [
             (

@@ -1,0 +1,119 @@
+"""Consumers report their messages. The overview and the promises show what they really did."""
+
+from collections import Counter
+from datetime import timedelta
+from random import Random
+
+import pytest
+from django.utils import timezone
+
+from registry.models import Integration, MessageHour, Release
+from registry.services.live import board, instances
+from registry.services.monitoring.promises.evidence import load_evidence
+from registry.services.monitoring.promises.listing import check_promises
+from tests.alerting.versions import SLUG, approve
+from tests.api.conftest import make_token_client
+from tests.console.browsing import sign_in, text
+from tests.console.document.blocks import parse
+from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
+
+OUTCOMES = ("processed", "duplicates", "retried", "dead")
+STARTED_AT = timezone.now()
+NAMES = {"topic": TOPIC, "group": GROUP}
+
+
+@pytest.fixture
+def release(approved, ann, sign):
+    approve(build_consumer_document(), ann, sign)
+    return Release.objects.filter(environment__slug="production").in_force().get()
+
+
+@pytest.fixture
+def send(release, issue_service_token):
+    clients = {
+        system: make_token_client(issue_service_token(system, "production")[1])
+        for system in ("order-service", "payment-service")
+    }
+
+    def send_report(*messages, system="order-service", features="message-retries", age_s=0):
+        body = {
+            "instance": "one",
+            "sdk": "x",
+            "started_at": (STARTED_AT - timedelta(seconds=age_s)).isoformat(),
+            "integrations": {SLUG: {"release": release.number, "messages": messages}},
+        }
+        response = clients[system].post(
+            "/api/v1/instances", body, "application/json", headers={"X-Settings-Features": features}
+        )
+        assert response.status_code == 200
+        return response.json()
+
+    return send_report
+
+
+def find_promise(release, kind):
+    [evidence] = load_evidence(Integration.objects.all(), release.environment).values()
+    [promise] = [
+        promise for promise in check_promises(evidence.record, evidence, timezone.now()) if promise.kind == kind
+    ]
+    return promise.state, promise.evidence
+
+
+def test_each_message_counts_once_despite_restarts_and_late_repeated_or_empty_reports(send, ann):
+    random, reports = Random(1), []
+    handled: Counter[str] = Counter()
+    for process in range(3):
+        totals: Counter[str] = Counter()
+        for _ in range(3):
+            totals.update(random.choices(OUTCOMES, k=30))
+            reports += [(process, [{**NAMES, **totals}])] * 2 + [(process, [])]
+        handled += totals
+    random.shuffle(reports)
+    for process, messages in reports:
+        send(*messages, age_s=process)
+    cells = parse(sign_in(ann).get(f"/integrations/{SLUG}/").content).select("#messages td")
+    assert [cell.text for cell in cells] == [GROUP, *(str(handled[outcome]) for outcome in OUTCOMES)]
+
+
+def test_an_old_unknown_process_counts_from_its_first_report(send):
+    for processed in (1_000, 1_002):
+        send({**NAMES, "processed": processed}, age_s=200_000)
+    assert MessageHour.objects.get().processed == 2
+
+
+def test_names_outside_the_record_get_no_rows_of_their_own(send):
+    pairs = [(TOPIC, "a"), (TOPIC, "b"), (TOPIC, "b"), ("other", GROUP), (TOPIC, "x" * 301)]
+    answer = send(*({"topic": topic, "group": group, "dead": 1} for topic, group in pairs))
+    assert answer["warnings"][0].startswith(f"Some messages of {SLUG} were left out.")
+    assert list(MessageHour.objects.values_list("topic", "consumer_group", "dead")) == [(TOPIC, "", 2)]
+
+
+def test_deduplication_only_holds_while_the_signed_group_processes_messages(send, release):
+    assert find_promise(release, "deduplication")[0] == "not_set_up"
+    send()
+    assert find_promise(release, "deduplication") == ("not_known", "No messages are reported")
+    assert find_promise(release, "settings") == ("not_known", f"No consumer reports messages of {TOPIC}")
+    send({**NAMES, "group": "mistyped", "processed": 5})
+    assert find_promise(release, "deduplication") == ("not_known", "Messages are reported under another group's name")
+    send({**NAMES, "dead": 1})
+    assert find_promise(release, "deduplication")[0] == "not_known"
+    send({**NAMES, "processed": 5, "duplicates": 2})
+    assert find_promise(release, "deduplication") == ("holds", "2 duplicates in 7 messages")
+    assert find_promise(release, "settings")[0] == "holds"
+    for row in MessageHour.objects.all():
+        row.hour -= timedelta(days=1)
+        row.save()
+    instances.prune()
+    assert find_promise(release, "deduplication") == ("not_known", "No message was processed in the last day")
+    instances.prune(at=timezone.now() + timedelta(days=7))
+    assert not MessageHour.objects.exists()
+
+
+def test_only_an_older_sdk_of_the_reader_is_said_to_ignore_the_retries(send, release, ann):
+    assert send()["accepts_messages"]
+    assert "accepts_messages" not in send(system="payment-service", features="")
+    assert board.count_ignoring_instances(release.integration, release) == []
+    send(features="")
+    assert board.count_ignoring_instances(release.integration, release) == [(["the retries of messages"], 1)]
+    assert "the retries of messages" in text(sign_in(ann).get(f"/integrations/{SLUG}/live/?environment=production"))
+    assert find_promise(release, "settings") == ("fails", "An older SDK ignores the retries of messages")
