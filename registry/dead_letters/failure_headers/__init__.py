@@ -12,7 +12,7 @@ from datetime import datetime
 from registry.brokers import BROKERS
 from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
 
-from . import amqp, clouds, dotnet, kafka, others
+from . import amqp, clouds, dotnet, kafka, others, sdks
 from .base import (
     MAX_STACK_LENGTH,
     UNKNOWN_LIBRARY,
@@ -29,6 +29,7 @@ from .meanings import explain_reason
 from .stacks import find_root_error
 
 FAMILIES: list[Family] = [
+    *sdks.FAMILIES,
     *kafka.FAMILIES,
     *dotnet.FAMILIES,
     *others.FAMILIES,

@@ -11,7 +11,7 @@ from tests.registry.dead_letters.failure_headers import samples
 
 DLT, PARTITION = "kafka_dlt-original-topic", "kafka_dlt-original-partition"
 TOPICS_OF_SAMPLES = {
-    **dict.fromkeys(("amqp-1-0", "connect-inside-spring", "eventferry"), "orders"),
+    **dict.fromkeys(("amqp-1-0", "connect-inside-spring", "eventferry", "registry-sdk"), "orders"),
     **dict.fromkeys(("kafka-connect", "kafka-share-group", "masstransit", "rabbitmq-quorum", "rebus"), "orders"),
     **dict.fromkeys(("smallrye", "smallrye-delayed", "sqs-moved", "watermill"), "orders"),
     **{f"spring-kafka{end}": "orders.placed" for end in ("", "-key", "-original", "-retry", "-wrapped")},
