@@ -1,0 +1,87 @@
+"""The statements that store and delete the IDs of events.
+
+An event with a source gets a second row, whose `consumer_group` names the group and the source. An ID without any such
+row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
+"""
+
+import hashlib
+import re
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from functools import lru_cache
+from typing import Any
+
+from .drivers import Statement, has_changed_row
+
+_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(?:\.[A-Za-z_][A-Za-z0-9_]*)?")
+_INSERT = "INSERT INTO {table} (event_id, consumer_group, processed_at) VALUES (?, ?, ?) ON CONFLICT DO NOTHING"
+_LOOKUP = "SELECT event_id FROM {table} WHERE event_id = ? AND consumer_group = ?"
+_WITHDRAWAL = (
+    "DELETE FROM {table} WHERE event_id = ? AND consumer_group = ? AND NOT EXISTS "
+    "(SELECT 1 FROM {table} WHERE event_id = ? AND consumer_group <> ? AND consumer_group LIKE ?)"
+)
+"""Deletes the source's row again, unless it was another source that stored the ID."""
+
+
+class Claim:
+    """One try to store an event's ID."""
+
+    def __init__(self, event_id: str, group: str, source: str | None, table: str) -> None:
+        if not event_id or not group:
+            raise ValueError("an event needs an id, and a consumer a group")
+        self._table = validate_table(table)
+        self._event_id, self._group = event_id, group
+        self._source_prefix = _build_source_prefix(group)
+        self._own_group = self._source_prefix + _hash(source) if source else group
+        self._now = _read_clock()
+        self.is_new = False
+
+    def list_statements(self, cursor: Any) -> Iterator[Statement]:
+        """Yield statements, each of which the caller runs on the cursor before the next. Sets `is_new`."""
+        own_row = (self._event_id, self._own_group)
+        yield self._build(_INSERT, *own_row, self._now)
+        self.is_new = has_changed_row(cursor)
+        if not self.is_new or self._own_group == self._group:
+            return
+        yield self._build(_INSERT, self._event_id, self._group, self._now)
+        if not has_changed_row(cursor):
+            yield self._build(_WITHDRAWAL, *own_row, *own_row, f"{self._source_prefix}%")
+            self.is_new = not has_changed_row(cursor)
+
+    def build_lookup(self) -> Statement:
+        return self._build(_LOOKUP, self._event_id, self._own_group)
+
+    def build_own_lookup(self) -> Statement:
+        """The time tells this claim's row from one that another worker has stored since the rollback."""
+        return self._build(f"{_LOOKUP} AND processed_at = ?", self._event_id, self._own_group, self._now)
+
+    def _build(self, sql: str, *parameters: str | datetime) -> Statement:
+        return sql.format(table=self._table), parameters
+
+
+def build_deletion(window: timedelta, group: str | None, table: str) -> Statement:
+    before = _read_clock() - window
+    sql = f"DELETE FROM {validate_table(table)} WHERE processed_at < ?"  # noqa: S608 - a checked name
+    if group is None:
+        return sql, (before,)
+    sql += " AND (consumer_group = ? OR consumer_group LIKE ?)"
+    return sql, (before, group, f"{_build_source_prefix(group)}%")
+
+
+def validate_table(table: str) -> str:
+    if not _NAME.fullmatch(table):
+        raise ValueError(f"{table!r} is not a table's name")
+    return table
+
+
+def _read_clock() -> datetime:
+    return datetime.now(UTC).replace(tzinfo=None)
+
+
+def _build_source_prefix(group: str) -> str:
+    return f"source:{_hash(group)}:"
+
+
+@lru_cache
+def _hash(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:32]
