@@ -6,6 +6,8 @@ payments.post("payments", json={...})
 """
 
 from .calls import Verdict
+from .consumers.consumer import Consumer
+from .consumers.outcomes import Outcome
 from .credentials import BearerToken, Credentials
 from .errors import CircuitOpen, LimitReached, NoSettings, OutOfTime, PolicyError
 from .events import forget, process_once, process_once_async, schema
@@ -20,12 +22,14 @@ __all__ = [
     "VERDICT",
     "BearerToken",
     "CircuitOpen",
+    "Consumer",
     "Credentials",
     "Integration",
     "LimitReached",
     "NoSettings",
     "OfflineRegistry",
     "OutOfTime",
+    "Outcome",
     "PolicyError",
     "Registry",
     "Settings",

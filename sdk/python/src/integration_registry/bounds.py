@@ -30,6 +30,7 @@ WHOLE: dict[str, tuple[int, int]] = {
     "timeouts.read_ms": (1, DAY_MS),
     "timeouts.total_ms": (1, DAY_MS),
 }
+MESSAGE_RETRIES = (0, 100)
 STATUS = (100, 599)
 DELAY_MS = (0, DAY_MS)
 NUMBER = (1, 2**63 - 1)

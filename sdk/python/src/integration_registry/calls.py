@@ -331,10 +331,7 @@ def _compute_wait_s(contract: Contract, result: Answered | Failed, retries: int,
     if isinstance(result, Answered) and result.retry_after_s is not None:
         asked_for = min(max(0.0, result.retry_after_s), LONGEST_RETRY_AFTER_S)
         return asked_for * (1 + random.uniform(0, SPREAD))
-    delay_s = contract.retry.delay_ms(retries) / 1_000
-    if contract.retry.jitter == "full":
-        return random.uniform(0, delay_s)
-    return random.uniform(delay_s / 2, delay_s) if contract.retry.jitter == "equal" else delay_s
+    return contract.retry.draw_delay_s(retries, random)
 
 
 def _build_verdict(contract: Contract, result: Answered | Failed, attempts: int, *, stopped_by: str) -> Verdict:

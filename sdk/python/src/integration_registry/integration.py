@@ -23,6 +23,7 @@ from .errors import NoSettings
 from .follower import Follower
 from .line import Line, UnservedContract
 from .listeners import Listener, Listeners
+from .message_counts import MessageCounts
 from .modes import Mode
 from .policy import Policy
 from .remote import Remote
@@ -214,6 +215,7 @@ class Integration:
         self._outlets: dict[str, Outlet] = {}
         self._lock = threading.Lock()
         self._resolved: deque[int] = deque(maxlen=MOST_RESOLVED)
+        self.message_counts = MessageCounts(registry.report_soon)
 
     @property
     def settings(self) -> Settings:
@@ -345,6 +347,7 @@ class Integration:
         """Reset the locks and counters in a forked process, because they belong to the parent process."""
         self._lock = threading.Lock()
         self._resolved.clear()  # the parent process reports these
+        self.message_counts = MessageCounts(self.registry.report_soon)
         for outlet in self._outlets.values():
             outlet.reset_counts(self._clock)
 
@@ -373,6 +376,7 @@ class Integration:
         whole_calls: bool | None = None,
         refused: bool = False,
         is_last: bool = False,
+        messages: bool = False,
     ) -> dict[str, Any]:
         """Return this integration's part of the report. Older registries refuse the optional fields."""
         follower = self._follower
@@ -387,6 +391,7 @@ class Integration:
                 breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name], caller_timeouts=caller_timeouts)
                 if contracts[outlet.name].has_shared_limits:
                     shares[outlet.name] = outlet.line.report_share(contracts[outlet.name]) | {"is_last": is_last}
+        message_totals = self.message_counts.report() if messages else []
         return {
             "release": settings.release if settings else None,
             "content_hash": settings.content_hash if settings else None,
@@ -401,6 +406,7 @@ class Integration:
                 if outlet.merges_unserved_calls or not outlet.is_unserved
             },
             **({"shares": shares} if shares else {}),
+            **({"messages": message_totals} if message_totals else {}),
         }
 
     def _list_reported_outlets(self, contracts: Container[str]) -> list[Outlet]:

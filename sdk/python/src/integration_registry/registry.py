@@ -6,7 +6,7 @@ import secrets
 import socket
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
@@ -19,7 +19,9 @@ from . import exits, forks, hosts
 from .acceptance import Held
 from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
+from .consumers.consumer import Consumer, GroupTopics
 from .errors import NoSettings
+from .events import TABLE
 from .follower import Follower, Keys, Replaced
 from .integration import MAX_CONTRACT_NAME_LENGTH, MAX_REPORTED_CONTRACTS, Outlet
 from .integration import Integration as BaseIntegration
@@ -53,6 +55,10 @@ class Integration(BaseIntegration):
     """One integration with its current settings. Programs reach their whole `Registry` through it."""
 
     registry: "Registry"
+
+    def consumer(self, group: str, topics: Iterable[str], *, table: str = TABLE) -> Consumer:
+        """Return what handles this group's messages. Name all topics that the group reads, also in other processes."""
+        return Consumer(self, group, topics, table, self.registry._group_topics.setdefault((group, table), set()))
 
 
 class Registry(forks.ForkAware):
@@ -107,6 +113,7 @@ class Registry(forks.ForkAware):
         self._reports = report
         self._integrations: dict[str, Integration] = {}
         self._followers: dict[str, Follower] = {}
+        self._group_topics: dict[tuple[str, str], GroupTopics] = {}
         self._stop = threading.Event()
         self._waits_to_catch_up = False
         self._reset_threads()
@@ -448,8 +455,8 @@ class Registry(forks.ForkAware):
             try:
                 every_s = self._send_report()
                 backoff.record_success()
-                if is_first and self._list_unserved_outlets():
-                    self.report_soon()  # only the first answer says how to report their calls
+                if is_first and (self._list_unserved_outlets() or self._has_counted_messages()):
+                    self.report_soon()  # only the first answer says how to report them
                 is_first = False
                 continue
             except Away as error:
@@ -462,6 +469,9 @@ class Registry(forks.ForkAware):
             self._report_due.set()  # repeat what the registry did not receive
             self._stop.wait(backoff.record_failure(retry_after_s))
         self._send_last_report()
+
+    def _has_counted_messages(self) -> bool:
+        return any(integration.message_counts.report() for integration in self.integrations())
 
     def _can_report(self) -> bool:
         """A process to which nothing is served reports too, once the registry has answered and accepts its token."""
@@ -477,6 +487,7 @@ class Registry(forks.ForkAware):
             "caller_timeouts": self._remote.takes_caller_timeouts,
             "whole_calls": self._remote.takes_whole_calls,
             "refused": self._remote.takes_refused,
+            "messages": self._remote.takes_messages,
         }
 
     def _send_report(self) -> float:

@@ -28,7 +28,7 @@ MAX_WARNINGS = 100
 TIMEOUT = httpx.Timeout(5.0, connect=3.0)
 FEATURES = (
     "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
-    "grants, calendar-day, whole-calls, refused-calls"
+    "grants, calendar-day, whole-calls, refused-calls, message-retries"
 )
 LONGEST_S = 10.0
 # The maximum silence of the stream, in seconds. The registry sends at least a comment every 15 seconds.
@@ -98,8 +98,8 @@ class Remote(forks.ForkAware):
         """The registry's time at its last answer to `settings`, in seconds since 1970."""
         self.takes_latency = False
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
-        self.takes_attempts = self.takes_caller_timeouts = self.takes_refused = False
-        """The same for the number of attempts, the timeouts of callers, and refused calls."""
+        self.takes_attempts = self.takes_caller_timeouts = self.takes_refused = self.takes_messages = False
+        """The same for the number of attempts, the timeouts of callers, refused calls, and messages."""
         self.takes_whole_calls: bool | None = None
         """The same for `whole_calls` and `unserved`. None unless the last report was accepted."""
         self._logged_warnings: set[str] = set()
@@ -206,6 +206,7 @@ class Remote(forks.ForkAware):
         features = f"{self.features}, last-report" if has_ended else self.features
         response = self._post("api/v1/instances", document, features)
         self.takes_latency = self.takes_attempts = self.takes_caller_timeouts = self.takes_refused = False
+        self.takes_messages = False
         self.takes_whole_calls = None
         self.shares = {}
         if response.status_code != 200:
@@ -217,6 +218,7 @@ class Remote(forks.ForkAware):
             self.takes_caller_timeouts = answer.get("accepts_caller_timeouts") is True
             self.takes_whole_calls = answer.get("accepts_whole_calls") is True
             self.takes_refused = answer.get("accepts_refused") is True
+            self.takes_messages = answer.get("accepts_messages") is True
             self._log_warnings(answer.get("warnings"))
             self.shares = dict(answer.get("shares") or {})
             return min(max(float(answer["report_every_seconds"]), 1.0), 3_600.0)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
+from random import Random
 from typing import Any, TypeVar
 
 from . import bounds
@@ -32,7 +33,7 @@ class Unusable(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """When failed calls are retried."""
+    """When failed calls or messages are retried."""
 
     max_retries: int = 0
     delays_ms: tuple[int, ...] = (200, 400, 800, 1_600, 3_200)
@@ -46,6 +47,13 @@ class Retry:
         retries.
         """
         return self.delays_ms[min(retry, len(self.delays_ms) - 1)] if self.delays_ms else 0
+
+    def draw_delay_s(self, retry: int, random: Random) -> float:
+        """Return that wait in seconds, with jitter."""
+        delay_s = self.delay_ms(retry) / 1_000
+        if self.jitter == "full":
+            return random.uniform(0, delay_s)
+        return random.uniform(delay_s / 2, delay_s) if self.jitter == "equal" else delay_s
 
 
 @dataclass(frozen=True, slots=True)
@@ -232,6 +240,8 @@ class Topic:
     ordering: str | None = None
     ordering_scope: str | None = None
     deduplication_window: timedelta | None = None
+    retry: Retry | None = None
+    """None unless the record says how often a message is tried."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -573,7 +583,19 @@ def _parse_error_row(contract: _Part, index: int, row: Any) -> ErrorRow:
 def _parse_topic(name: str, part: _Part) -> Topic:
     texts = {key: part.text(key) for key in ("broker", "kind", "key", "dead_letter", "ordering", "ordering_scope")}
     window = part.text("deduplication_window", _DURATION)
-    return Topic(name=name, **texts, deduplication_window=None if window is None else _parse_duration(window))
+    return Topic(
+        name=name,
+        **texts,
+        deduplication_window=None if window is None else _parse_duration(window),
+        retry=_parse_optional(part, "retry", _parse_message_retry, None),
+    )
+
+
+def _parse_message_retry(part: _Part) -> Retry | None:
+    max_retries = part.integer("max_retries", bounds.MESSAGE_RETRIES)
+    delays_ms = part.integers("delays_ms", bounds.DELAY_MS)
+    jitter = part.one_of("jitter", bounds.JITTERS) or "none"
+    return None if max_retries is None else Retry(max_retries, delays_ms, jitter)
 
 
 def _parse_duration(text: str) -> timedelta:

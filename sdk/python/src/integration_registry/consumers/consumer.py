@@ -1,0 +1,171 @@
+"""A consumer group, whose messages are tried as the record says."""
+
+import logging
+import re
+from collections.abc import Awaitable, Callable, Iterable
+from random import SystemRandom
+from typing import Any
+from uuid import UUID
+
+from ..claims import Claim, build_deletion, validate_table
+from ..drivers import Statement
+from ..integration import Integration
+from ..settings import Topic
+from .databases import create_async_transaction, create_transaction
+from .outcomes import TRY_HEADER, Outcome, TryNumber, build_failure_headers, parse_try_number
+from .tries import Stage, Try
+
+EventId = str | bytes | int | UUID | None
+GroupTopics = set[tuple[Integration, str]]
+"""What one group reads, in all integrations of a process."""
+MAX_GROUP_LENGTH = 200
+_STORABLE_ID = re.compile(r"[^\x00\ud800-\udfff]{1,500}")
+
+log = logging.getLogger("integration_registry")
+
+
+class Consumer:
+    """Create it with `integration.consumer`. Threads and tasks may share it, each with its own connection."""
+
+    def __init__(
+        self, integration: Integration, group: str, topics: Iterable[str], table: str, group_topics: GroupTopics
+    ) -> None:
+        self.group = group
+        self.topics = (topics,) if isinstance(topics, str) else tuple(topics)
+        if not group or len(group) > MAX_GROUP_LENGTH:
+            raise ValueError(f"the name of a group needs 1 to {MAX_GROUP_LENGTH} characters")
+        if not self.topics or not all(self.topics):
+            raise ValueError("a consumer needs the names of its topics")
+        self._integration, self._table = integration, validate_table(table)
+        self._unknown_topics: set[str] = set()
+        self._group_topics = group_topics
+        group_topics.update([(integration, topic) for topic in self.topics])
+
+    def handle(
+        self,
+        database: Any,
+        topic: str,
+        event_id: EventId,
+        handler: Callable[[Any], object],
+        *,
+        try_number: TryNumber,
+        source: str | None = None,
+    ) -> Outcome:
+        """Store the event's ID and run `handler(database)` in one transaction, unless the ID is already stored.
+
+        `database` is Django's `connection`, a Session of SQLAlchemy, or a connection of psycopg or sqlite3. It must
+        have no open transaction. `try_number` begins at 1, and may be the header `x-registry-try` as it arrived.
+
+        The handler's error is raised if no tries are signed. An error that is no failed try is always raised, such as
+        a missing table, or a commit whose result is unknown. Don't acknowledge the message then.
+        """
+        self._check_topic(topic)
+        transaction = create_transaction(database)
+        current_try = Try()
+        try:
+            claim = self._build_claim(event_id, source)
+            current_try.run(transaction, claim, lambda: handler(database))
+        except Exception as error:
+            outcome = self._judge_failure(topic, error, current_try.stage, try_number)
+            if outcome is None:
+                raise
+            return outcome
+        return self._count(topic, Outcome("done" if claim.is_new else "duplicate"))
+
+    async def handle_async(
+        self,
+        database: Any,
+        topic: str,
+        event_id: EventId,
+        handler: Callable[[Any], Awaitable[object]],
+        *,
+        try_number: TryNumber,
+        source: str | None = None,
+    ) -> Outcome:
+        """Do the same with an AsyncSession of SQLAlchemy, or an AsyncConnection of psycopg."""
+        self._check_topic(topic)
+        transaction = create_async_transaction(database)
+        current_try = Try()
+        try:
+            claim = self._build_claim(event_id, source)
+            await current_try.run_async(transaction, claim, lambda: handler(database))
+        except Exception as error:
+            outcome = self._judge_failure(topic, error, current_try.stage, try_number)
+            if outcome is None:
+                raise
+            return outcome
+        return self._count(topic, Outcome("done" if claim.is_new else "duplicate"))
+
+    def forget(self, database: Any) -> int:
+        """Delete the IDs that are older than the longest window of the group's topics, and return the number of rows.
+
+        Nothing is deleted while one of those windows is unknown.
+        """
+        deletion = self._build_deletion()
+        return create_transaction(database).run_alone(deletion) if deletion else 0
+
+    async def forget_async(self, database: Any) -> int:
+        deletion = self._build_deletion()
+        return await create_async_transaction(database).run_alone(deletion) if deletion else 0
+
+    def _build_deletion(self) -> Statement | None:
+        windows = []
+        for integration, name in self._group_topics.copy():
+            topic = _find_topic(integration, name)
+            if topic is None or not topic.deduplication_window:
+                log.warning("%s keeps all IDs, because the deduplication window of %s is unknown", self.group, name)
+                return None
+            windows.append(topic.deduplication_window)
+        return build_deletion(max(windows), self.group, self._table)
+
+    def _check_topic(self, topic: str) -> None:
+        if topic not in self.topics:
+            raise ValueError(f"{topic!r} is not among this consumer's topics: {', '.join(self.topics)}")
+        current = self._integration.held
+        if current and topic not in current.settings.topics and topic not in self._unknown_topics:
+            self._unknown_topics.add(topic)
+            log.warning("%s has no topic %r, so no tries are signed for it", self._integration.name, topic)
+
+    def _build_claim(self, event_id: object, source: object) -> Claim:
+        if isinstance(event_id, bytes):
+            event_id = event_id.decode(errors="surrogateescape")
+        elif isinstance(event_id, UUID) or type(event_id) is int:
+            event_id = str(event_id)
+        if not isinstance(event_id, str) or not _STORABLE_ID.fullmatch(event_id):
+            raise ValueError("the message has no usable ID: it needs a text of 1 to 500 characters")
+        if isinstance(source, bytes):
+            source = source.decode()
+        if not isinstance(source, str | None):
+            raise ValueError("the source of the message is not text")
+        return Claim(event_id, self.group, source, self._table)
+
+    def _judge_failure(self, name: str, error: Exception, stage: Stage, try_number: TryNumber) -> Outcome | None:
+        """Return None if the error is for the caller."""
+        topic = _find_topic(self._integration, name)
+        if stage is Stage.COMMITTED:
+            self._integration.message_counts.count(name, self.group, "done")
+        if topic is None or topic.retry is None or stage in (Stage.CLAIMING, Stage.UNDECIDED):
+            return None
+        if stage is Stage.COMMITTED:
+            log.error("a message of %s is done, but a hook failed after the commit", name, exc_info=error)
+            return Outcome("done", error=error)
+        tries = parse_try_number(try_number)
+        if stage is not Stage.READING_ID and tries <= topic.retry.max_retries:
+            delay_s = topic.retry.draw_delay_s(tries - 1, SystemRandom())
+            outcome = Outcome("retry", delay_s=delay_s, headers={TRY_HEADER: str(tries + 1)}, error=error)
+        else:
+            headers = build_failure_headers(error, name, self.group, tries)
+            outcome = Outcome("dead_letter", dead_letter=topic.dead_letter, headers=headers, error=error)
+        log.warning("try %d of a message of %s failed with %s: %s", tries, name, type(error).__name__, outcome.action)
+        return self._count(name, outcome)
+
+    def _count(self, topic: str, outcome: Outcome) -> Outcome:
+        self._integration.message_counts.count(topic, self.group, outcome.action)
+        return outcome
+
+
+def _find_topic(integration: Integration, name: str) -> Topic | None:
+    current = integration.held
+    if current is None or integration.registry.mode == "off":
+        return None
+    return current.settings.topics.get(name)

@@ -1,0 +1,95 @@
+"""One try of a message. How far it came decides what its error means."""
+
+import inspect
+from collections.abc import Callable
+from contextlib import suppress
+from enum import Enum, auto
+
+from ..claims import Claim
+from .transactions import AsyncTransaction, Transaction
+
+_COMMITTED_BY_HANDLER = (
+    "the handler committed the event's ID, perhaps with only a part of its effect. The next delivery will be skipped "
+    "as a duplicate: leave the commit to handle"
+)
+
+
+class Stage(Enum):
+    READING_ID = auto()
+    CLAIMING = auto()
+    HANDLING = auto()
+    COMMITTING = auto()
+    COMMITTED = auto()
+    UNDECIDED = auto()
+    """Neither a retry nor a dead letter is known to be right."""
+
+
+class Try:
+    stage = Stage.READING_ID
+
+    def run(self, transaction: Transaction, claim: Claim, handler: Callable[[], object]) -> None:
+        self.stage = Stage.CLAIMING
+        transaction.require_idle()
+        try:
+            transaction.begin()
+            transaction.store(claim)
+            if claim.is_new:
+                self.stage = Stage.HANDLING
+                self._refuse_awaitable(handler())
+                transaction.require_intact(claim)
+                self.stage = Stage.COMMITTING
+            transaction.commit()
+        except BaseException as error:
+            with suppress(Exception):
+                transaction.roll_back()
+            if self._needs_lookup(error):
+                is_stored = None
+                if not transaction.has_lost_connection(error):
+                    with suppress(Exception):
+                        is_stored = transaction.has_committed(claim)
+                self._settle(error, is_stored)
+            raise
+
+    async def run_async(self, transaction: AsyncTransaction, claim: Claim, handler: Callable[[], object]) -> None:
+        self.stage = Stage.CLAIMING
+        transaction.require_idle()
+        try:
+            await transaction.begin_with(claim)
+            if claim.is_new:
+                self.stage = Stage.HANDLING
+                if inspect.isawaitable(work := handler()):
+                    await work
+                await transaction.require_intact(claim)
+                self.stage = Stage.COMMITTING
+            await transaction.commit()
+        except BaseException as error:
+            await transaction.try_to_roll_back()
+            if self._needs_lookup(error):
+                is_stored = None
+                if not transaction.has_lost_connection(error):
+                    with suppress(Exception):
+                        is_stored = await transaction.run_alone(claim.build_own_lookup()) > 0
+                self._settle(error, is_stored)
+            raise
+
+    def _refuse_awaitable(self, work: object) -> None:
+        """The ID would be stored for a handler that never ran."""
+        if work is not None and inspect.isawaitable(work):
+            self.stage = Stage.UNDECIDED
+            if inspect.iscoroutine(work):
+                work.close()
+            raise TypeError("the handler is asynchronous: use handle_async")
+
+    def _needs_lookup(self, error: BaseException) -> bool:
+        return isinstance(error, Exception) and self.stage in (Stage.HANDLING, Stage.COMMITTING)
+
+    def _settle(self, error: BaseException, is_stored: bool | None) -> None:
+        """`is_stored` is None if the database can't say whether the claim was committed despite the error."""
+        if self.stage is Stage.HANDLING:
+            if is_stored:
+                self.stage = Stage.UNDECIDED
+                error.add_note(_COMMITTED_BY_HANDLER)
+        elif is_stored:
+            self.stage = Stage.COMMITTED
+        elif is_stored is None:
+            self.stage = Stage.UNDECIDED
