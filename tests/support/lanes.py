@@ -84,6 +84,7 @@ GATE_SAMPLES = {
     Sample(max_cases=1): (
         "tests/formats/test_older_databases.py::*finish_its_review",
         "tests/formats/test_older_databases.py::*keeps_its_rules",
+        "tests/sdk/consumers/test_brokers.py",
     ),
     Sample(max_cases=2): ("tests/registry/dead_letters/brokers/test_contract.py",),
     Sample(one_function_in=2): ("tests/server/front/",),
@@ -166,6 +167,7 @@ LONG_GROUPS = {
         "tests/registry/test_demo.py::test_running_services_continue",
     ),
     "sdks": (
+        "tests/sdk/consumers/test_brokers.py::*rabbitmq",
         "tests/sdk/test_counted_calls.py",
         "tests/sdk/test_error_scenarios.py",
         "tests/sdk/test_installing.py",

@@ -1,0 +1,60 @@
+"""The consumer's own database, which says what really happened."""
+
+import json
+
+from integration_registry import schema
+from sdk_contract.registry import INTEGRATION, TOKEN
+
+from server.places import PROJECT
+
+CASES = json.loads((PROJECT / "sdk/contract/messages.json").read_text("utf-8"))
+TABLES = """
+DROP SCHEMA public CASCADE;
+CREATE SCHEMA public;
+CREATE TABLE effects (event text);
+CREATE TABLE checked_at_commit (number integer UNIQUE DEFERRABLE INITIALLY DEFERRED);
+CREATE TABLE disconnects_at_commit (number integer);
+CREATE FUNCTION disconnect() RETURNS trigger LANGUAGE plpgsql AS
+    'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); PERFORM pg_sleep(5); RETURN NULL; END';
+CREATE CONSTRAINT TRIGGER disconnect AFTER INSERT ON disconnects_at_commit INITIALLY DEFERRED
+    FOR EACH ROW EXECUTE FUNCTION disconnect();
+"""
+
+
+class Ledger:
+    """A sequence for each event counts its tries, because no rollback undoes that."""
+
+    def __init__(self, connection):
+        self.execute = connection.execute
+        self.address = {name: getattr(connection.info, name) for name in ("host", "port", "user", "password")}
+        self.address["name"] = connection.info.dbname
+        self.execute("SET lock_timeout = '10s'")
+        self.execute(TABLES + schema())
+        for event in CASES["events"]:
+            self.execute(f"CREATE SEQUENCE tries_{event}")
+
+    def count_tries(self, event):
+        return self.execute(f"SELECT last_value * is_called::integer FROM tries_{event}").fetchone()[0]
+
+    def count_effects(self, event):
+        return self.execute("SELECT count(*) FROM effects WHERE event = %s", [event]).fetchone()[0]
+
+    def count_open_transactions(self):
+        return self.execute("SELECT count(*) FROM pg_stat_activity WHERE state LIKE 'idle in%'").fetchone()[0]
+
+    def age_ids(self, interval):
+        self.execute("UPDATE processed_events SET processed_at = processed_at - %s::interval", [interval])
+
+
+def list_handler_steps(event, handler):
+    effect = {"sql": f"INSERT INTO effects VALUES ('{event}')"}
+    return [effect, {"sql": f"SELECT nextval('tries_{event}')"}, *CASES["handlers"][handler]]
+
+
+def sign_topics(registry, topics=CASES["topics"]):
+    registry.serve(registry.signed(json.loads(registry.release(1).body) | {"topics": topics}))
+
+
+def start(consumer, registry, ledger, topics, mode="signed"):
+    access = {"url": registry.url, "token": TOKEN, "integration": INTEGRATION, "mode": mode}
+    consumer.query("start", **access, group=CASES["group"], topics=list(topics), database=ledger.address)
