@@ -1,6 +1,7 @@
 """What was live on a day, who had signed it, and where its data went."""
 
 from datetime import datetime
+from typing import Literal
 
 from django.db.models import OuterRef
 from django.utils import timezone
@@ -65,6 +66,10 @@ class DataFlow(Shape):
     """The consumer of a contract, or the publisher of an event."""
     targets: list[str]
     """The provider of a contract, or the consumers of an event."""
+    direction: Literal["both_ways", "to_targets", "to_source", "not_stated"]
+    """Where the data goes. A file goes from its writer to its reader."""
+    through: str | None
+    """The gateway or middleware that it passes through."""
 
 
 class LiveVersion(Shape):
@@ -135,9 +140,15 @@ def _serialize(version: SignedVersion, flows: list[data_flows.Flow]) -> LiveVers
 
 
 def _serialize_flow(flow: data_flows.Flow) -> DataFlow:
+    source, targets = flow.source, flow.targets
+    direction = {"call": "both_ways", "message": "to_targets", "undirected": "not_stated"}[flow.direction]
+    if flow.is_from_provider:
+        source, targets, direction = targets[0], [source], "to_source"
     return DataFlow.from_attributes(
         flow,
         classification=flow.classification or UNCLASSIFIED,
-        source=flow.source.slug,
-        targets=[system.slug for system in flow.targets],
+        source=source.slug,
+        targets=[system.slug for system in targets],
+        direction=direction,
+        through=flow.through.slug if flow.through else None,
     )

@@ -16,6 +16,7 @@ from registry.models import System, data_flows, paginate
 from registry.support.days import parse_day
 
 MAX_COUNT = 1_000
+DIRECTIONS = {"call": "both ways", "message": "one way", "undirected": "not stated"}
 VIEWS = {"": "Personal"} | {name: labels.format_choice(name) for name in FILTER_VALUES if name != "personal"}
 """The first view includes sensitive personal data."""
 
@@ -73,7 +74,7 @@ def _serialize(approval: data_flows.Approval, flow: data_flows.Flow) -> list_exp
         "classification": flow.classification or UNCLASSIFIED,
         "from": flow.source.slug,
         "to": ", ".join(system.slug for system in flow.targets),
-        "other_companies": _name_companies([flow.source, *flow.targets]),
+        "other_companies": _name_companies([flow.source, flow.through, *flow.targets]),
         "approved_by": "; ".join(f"{sign_off.full_name} ({sign_off.role})" for sign_off in approval.sign_offs),
         "approved_on": f"{revision.approved_at:%Y-%m-%d}",
         "last_checked_on": f"{approval.checked_at:%Y-%m-%d}",
@@ -82,8 +83,10 @@ def _serialize(approval: data_flows.Approval, flow: data_flows.Flow) -> list_exp
         "status": "live" if approval.version.periods else "planned",
         "live_in": ", ".join(approval.version.environments),
         "signed_by": approval.version.signed_by,
+        "through": flow.through.slug if flow.through else "",
+        "direction": DIRECTIONS[flow.direction],
     }
 
 
-def _name_companies(systems: list[System]) -> str:
-    return ", ".join(system.vendor or system.name for system in systems if system.is_external)
+def _name_companies(systems: list[System | None]) -> str:
+    return ", ".join(system.vendor or system.name for system in systems if system and system.is_external)

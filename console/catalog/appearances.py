@@ -3,10 +3,11 @@
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
-from django.db.models import CharField, Exists, OuterRef, Value
+from django.db.models import CharField, Exists, OuterRef, Q, Value
 from django.utils import timezone
 
-from registry.models import IndexedContract, InstanceReport, Integration, LivePeriod, Release
+from registry.models import IndexedContract, InstanceReport, Integration, LivePeriod, Release, System, mentions
+from registry.models.landscape import MapFilters
 from registry.models.monitoring import measurements
 from registry.models.sql import ExistsForRow, Sql
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
@@ -48,3 +49,15 @@ def list_inherited_urls(system_slug: str, environment: str = "") -> list[Any]:
     rows = periods.annotate(url=Sql(_INHERITED_URL, *arguments, output_field=CharField())).filter(url__isnull=False)
     columns = ("integration__name", "integration__slug", "environment__name", "url")
     return shorten(rows.order_by(*columns).values_list(*columns, named=True).distinct(), MAX_LISTED, "served URLs")
+
+
+def describe_doubts(system_slug: str, filters: MapFilters) -> dict[str, Any]:
+    """Return the records that may depend on the system, but don't say so in a field."""
+    system = System.objects.filter(slug=system_slug).first()
+    files = IndexedContract.objects.not_retired().filter(filters.is_in_environment(), protocol="file", written_by="")
+    files = files.filter(Q(consumer_slug=system_slug) | Q(through_slug=system_slug))
+    integrations = Integration.objects.filter(pk__in=files.values("revision__integration")).only("slug", "name")
+    return {
+        "mentions": mentions.list_mentions(system, filters) if system else [],
+        "undirected_files": shorten(integrations.order_by("name"), mentions.MAX_LISTED, "files without a writer"),
+    }

@@ -4,22 +4,28 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
+from registry.design.flows import Flow, trace_flow, trace_message
 from registry.formats.exporters.landscape import Agreement
-from registry.formats.exporters.landscape.graph import HANDED_OVER, list_live_topics, list_readers
+from registry.formats.exporters.landscape.graph import list_live_topics, list_readers
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Dependency:
-    """A side that the record doesn't state is empty."""
+    """A side that the record doesn't state is empty. The provider is whatever the consumer needs, also middleware."""
 
     agreement: Agreement
+    flow: Flow
     consumer: str
     provider: str
     kind: Literal["contract", "topic", "event", "party"]
     name: str = ""
-    is_message: bool = False
+    is_file: bool = False
     event_type: str = ""
     expected_per_minute: int = 0
+
+    @property
+    def is_message(self) -> bool:
+        return self.flow.kind != "call"
 
     @property
     def measured_contracts(self) -> list[str]:
@@ -45,26 +51,32 @@ def list_dependencies(agreement: Agreement) -> list[Dependency]:
     for consumer in consumers or [""]:
         for provider in providers or [""]:
             if {consumer, provider} - described - {""}:
-                dependencies.append(Dependency(agreement, consumer, provider, "party"))
+                dependencies.append(
+                    Dependency(agreement, trace_flow("", consumer, provider), consumer, provider, "party")
+                )
     return dependencies
 
 
 def _iter_described(agreement: Agreement) -> Iterator[Dependency]:
     for contract in agreement.contracts:
-        is_message = contract.protocol in HANDED_OVER
-        yield Dependency(
-            agreement,
-            contract.consumer,
-            contract.provider,
-            "contract",
-            contract.name,
-            is_message,
-            expected_per_minute=contract.expected_per_minute,
-        )
+        for dependent, needed in contract.flow.list_needs():
+            yield Dependency(
+                agreement,
+                contract.flow,
+                dependent,
+                needed,
+                "contract",
+                contract.name,
+                is_file=contract.protocol == "file",
+                expected_per_minute=contract.expected_per_minute,
+            )
     for topic in list_live_topics(agreement):
         for reader in list_readers(topic, agreement) or [""]:
-            yield Dependency(agreement, reader, topic.producer, "topic", topic.name, is_message=True)
+            yield Dependency(
+                agreement, trace_message(topic.producer, reader), reader, topic.producer, "topic", topic.name
+            )
     for event in agreement.events:
         name = event.name or event.type
         for reader in event.consumers or [""]:
-            yield Dependency(agreement, reader, event.publisher, "event", name, is_message=True, event_type=event.type)
+            flow = trace_message(event.publisher, reader)
+            yield Dependency(agreement, flow, reader, event.publisher, "event", name, event_type=event.type)

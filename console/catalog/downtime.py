@@ -71,6 +71,7 @@ def show(request: PageRequest, slug: str) -> HttpResponse:
         "is_complete": is_complete,
         "still_called": appearances.list_still_called(slug),
         "inherited_urls": appearances.list_inherited_urls(slug, filters.environment),
+        **appearances.describe_doubts(slug, filters),
     }
     return render(request, "console/catalog/downtime.html", context)
 
@@ -146,8 +147,7 @@ def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependenc
     graph = build_graph(agreements)
     reached = find_blast_radius(graph, slug)
     dependencies = []
-    for link in graph.links:
-        dependent, needed = link.dependency
+    for dependent, needed, own_agreements in graph.list_needs():
         if dependent == slug or graph.places[dependent].kind != "system":
             continue
         steps = 1
@@ -157,7 +157,7 @@ def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependenc
                 needed = reach.through.key
         elif needed != slug:
             continue
-        dependencies += [Dependency(dependent, steps, needed, agreement) for agreement in link.agreements]
+        dependencies += [Dependency(dependent, steps, needed, agreement) for agreement in own_agreements]
     return dependencies
 
 

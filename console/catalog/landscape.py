@@ -68,7 +68,9 @@ def landscape(request: PageRequest) -> HttpResponse:
     elif places:
         context |= _draw(view, statuses)
         broken = [link for link in links if (status := statuses[link.key]) and status.level == "bad"]
-        context["failing"] = sorted({places[link.dependency[1]].title for link in broken})
+        context["failing"] = sorted({places[link.needed_end].title for link in broken})
+    if system:
+        context |= appearances.describe_doubts(system, filters)
     if system and not view.direct:
         context["inherited_urls"] = appearances.list_inherited_urls(system, filters.environment)
     return render(request, "console/catalog/landscape.html", context)

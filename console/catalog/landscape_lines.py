@@ -33,8 +33,8 @@ def _list_on_line(graph: Graph, link: Link, candidates: list[Dependency]) -> lis
         elif start.kind == "topic":
             is_on_line = (dependency.name, dependency.consumer) == (start.title, end.key)
         else:
-            is_on_line = (dependency.consumer, dependency.provider) == link.dependency
-        if is_on_line and dependency.is_message == (link.kind == "message"):
+            is_on_line = (link.start, link.end) in dependency.flow.list_hops()
+        if is_on_line and dependency.flow.kind == link.kind:
             dependencies.append(dependency)
     return dependencies
 

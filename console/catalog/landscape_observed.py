@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from django.db.models import Max, Q
 
-from registry.formats.exporters.landscape import Graph, Link, MapNode
+from registry.formats.exporters.landscape import Graph, Link, MapNode, Need
 from registry.models import Observation
 from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
@@ -29,7 +29,15 @@ def add_observed_lines(graph: Graph, filters: MapFilters, system: str) -> tuple[
     busiest = list(pairs.order_by("-load", "consumer", "provider")[: MAX_LINES + 1])
     designed = {(link.start, link.end) for link in graph.links if link.kind == "call"}
     links = [
-        Link(consumer, provider, "call", (), (), observed_load=f"{format_rough(load)} a minute")
+        Link(
+            consumer,
+            provider,
+            "call",
+            (),
+            (),
+            observed_load=f"{format_rough(load)} a minute",
+            needs=(Need(consumer, provider),),
+        )
         for consumer, provider, load in sorted(busiest[:MAX_LINES])
         if (consumer, provider) not in designed
     ]

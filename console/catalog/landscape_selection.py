@@ -28,7 +28,8 @@ def describe(graph: Graph, key: str, environment: str) -> Selection | None:
         title, facts, links = place.title, _describe_place(graph, place), _list_links(place)
     elif lines := [link for link in graph.links if link.key == key]:
         ends = [graph.places[lines[0].start], graph.places[lines[0].end]]
-        title, facts = f"{ends[0].title} → {ends[1].title}", lines[0].words
+        joint = "and" if lines[0].kind == "undirected" else "→"
+        title, facts = f"{ends[0].title} {joint} {ends[1].title}", lines[0].words
         links = [(end.title, url) for end in ends if (url := build_url(end))]
     else:
         return None

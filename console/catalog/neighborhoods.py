@@ -84,7 +84,7 @@ class Neighborhood:
                 if not (provides or consumes or is_on_topic):
                     continue
                 self.dependencies.append(dependency)
-                slugs |= {dependency.consumer, dependency.provider}
+                slugs |= {dependency.flow.source, dependency.flow.through, dependency.flow.target}
                 if not consumes:
                     self.provided.append(dependency)
                 if not provides:
@@ -173,7 +173,7 @@ class Neighborhood:
         complete = [dependency for dependency in dependencies if dependency.consumer and dependency.provider]
         places: dict[str, set[str]] = defaultdict(set)
         for dependency in complete or dependencies:
-            sentence = f"{self.systems[dependency.consumer].name} uses {self.systems[dependency.provider].name}"
+            sentence = self._describe_flow(dependency)
             places[sentence] |= {environment.name for environment in dependency.agreement.environments}
         everywhere = set().union(*places.values())
         sentences = []
@@ -186,11 +186,23 @@ class Neighborhood:
                 sentences.append(f"Planned: {sentence}")
         return sentences
 
+    def _describe_flow(self, dependency: Dependency) -> str:
+        flow = dependency.flow
+        first, verb, second = flow.consumer, "uses", flow.provider
+        if flow.kind == "undirected":
+            verb = "exchanges files with"
+        elif dependency.is_file:
+            first, verb, second = flow.source, "sends files to", flow.target
+        sentence = f"{self.systems[first].name} {verb} {self.systems[second].name}"
+        return f"{sentence} through {self.systems[flow.through].name}" if flow.through else sentence
+
 
 def load_for_system(slug: str, filters: MapFilters) -> Neighborhood:
     parties = IndexedParty.objects.filter(system_slug=slug).values("revision")
     revisions = parties.union(
-        IndexedContract.objects.filter(Q(consumer_slug=slug) | Q(provider_slug=slug)).values("revision"),
+        IndexedContract.objects.filter(Q(consumer_slug=slug) | Q(provider_slug=slug) | Q(through_slug=slug)).values(
+            "revision"
+        ),
         IndexedTopic.objects.filter(producer=slug).values("revision"),
         IndexedEvent.objects.filter(Q(publisher_slug=slug) | Q(consumer_slugs__contains=[slug])).values("revision"),
     )
@@ -207,7 +219,9 @@ def load_for_team(slug: str, system_slugs: set[str], filters: MapFilters) -> Nei
         )
 
     parties = IndexedParty.objects.filter(Q(team_slug=slug) | Q(system_slug__in=system_slugs))
-    return Neighborhood(_list_agreements(parties.values("revision"), filters), is_own, environment=filters.environment)
+    passing = IndexedContract.objects.filter(through_slug__in=system_slugs)
+    revisions = parties.values("revision").union(passing.values("revision"))
+    return Neighborhood(_list_agreements(revisions, filters), is_own, environment=filters.environment)
 
 
 def load_for_topic(name: str) -> Neighborhood:

@@ -20,6 +20,7 @@ from registry.models import (
     Team,
     Token,
     count_capped,
+    mentions,
     paginate,
     paginate_values,
 )
@@ -74,6 +75,7 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
         "is_consuming": any(agreement.environments for agreement in around.agreements),
         "still_called": appearances.list_still_called(slug),
         "inherited_urls": appearances.list_inherited_urls(slug),
+        "mentions": mentions.list_mentions(catalog_system, MapFilters()) if catalog_system else [],
         "other_teams": list(differing.values_list("team_slug", flat=True).distinct()),
         "contacts": shorten(contacts, MAX_CONTACTS, "contacts"),
         "tokens": _select_valid_tokens().filter(system__slug=slug).count(),

@@ -7,9 +7,10 @@ from datetime import date, datetime
 
 from django.db.models import OuterRef, Q, QuerySet
 
+from registry.design.flows import FlowKind, trace_flow
 from registry.design.record.classification import PERSONAL, UNCLASSIFIED
 
-from .authoring.index import NEWEST_STATES, IndexedContract, IndexedEvent
+from .authoring.index import FLOW_COLUMNS, NEWEST_STATES, IndexedContract, IndexedEvent
 from .authoring.integrations import Integration
 from .authoring.revisions import Revision
 from .catalog import System
@@ -26,13 +27,16 @@ INTEGRATION_FIELDS = (
 
 @dataclass(frozen=True, slots=True)
 class Flow:
-    """A contract, whose data may go both ways, or an event, which goes from its publisher to its consumers."""
+    """A contract or an event. The data of a call goes both ways."""
 
     kind: str
     name: str
     classification: str
     source: System
     targets: list[System]
+    direction: FlowKind = "message"
+    through: System | None = None
+    is_from_provider: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,18 +127,24 @@ def has_data(revision: str, classifications: Sequence[str]) -> Q:
 def load_flows(revisions: list[int], classifications: Sequence[str]) -> dict[int, list[Flow]]:
     rows = {"revision__in": revisions, "classification__in": classifications}
     columns = ("revision", "name", "classification")
-    contracts = (
-        IndexedContract.objects.filter(**rows).order_by("id").values_list(*columns, "consumer_slug", "provider_slug")
-    )
+    contracts = IndexedContract.objects.filter(**rows).order_by("id").values_list(*columns, *FLOW_COLUMNS)
     events = (
         IndexedEvent.objects.filter(**rows).order_by("id").values_list(*columns, "publisher_slug", "consumer_slugs")
     )
-    flows = [("contract", *row[:-1], [row[-1]]) for row in contracts] + [("event", *row) for row in events]
-    slugs = {slug for *_, source, targets in flows for slug in (source, *targets)}
+    traces = [(revision, name, level, trace_flow(*rest)) for revision, name, level, *rest in contracts]
+    slugs = set()
+    for *_, trace in traces:
+        slugs |= {trace.source, trace.through, trace.target}
+    for *_, publisher, readers in events:
+        slugs |= {publisher, *readers}
     systems = {slug: System(slug=slug, name=slug) for slug in slugs} | System.objects.in_bulk(slugs, field_name="slug")
     by_revision = defaultdict(list)
-    for kind, revision, name, classification, source, targets in flows:
+    for revision, name, level, trace in traces:
+        ends = systems[trace.source], [systems[trace.target]]
+        through = systems[trace.through] if trace.through else None
+        by_revision[revision].append(Flow("contract", name, level, *ends, trace.kind, through, trace.is_from_provider))
+    for revision, name, level, publisher, readers in events:
         by_revision[revision].append(
-            Flow(kind, name, classification, systems[source], [systems[slug] for slug in targets])
+            Flow("event", name, level, systems[publisher], [systems[slug] for slug in readers])
         )
     return by_revision

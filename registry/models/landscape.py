@@ -8,14 +8,15 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.db import connection
-from django.db.models import Exists, Func, JSONField, OuterRef, Q, QuerySet
+from django.db.models import Exists, Func, JSONField, OuterRef, Q, QuerySet, Value
 
+from registry.design.flows import trace_flow
 from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
 from registry.support.shortening import shorten, widen
 
 from . import catalog
 from .accounts.people import Team
-from .authoring.index import NEWEST_STATES, IndexedContract, IndexedEvent, IndexedParty, IndexedTopic
+from .authoring.index import FLOW_COLUMNS, NEWEST_STATES, IndexedContract, IndexedEvent, IndexedParty, IndexedTopic
 from .authoring.integration_columns import select_overview_value
 from .authoring.integrations import Integration
 from .authoring.revisions import Revision
@@ -109,8 +110,9 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
     visited, frontier = {system}, {system}
     is_cut = False
     for _ in range(MAX_WALK_LENGTH):
-        dependents = list(_select_dependents(frontier, is_listed)[: 2 * limit])
-        is_cut = is_cut or len(dependents) == 2 * limit
+        flow_rows = list(_select_flows(frontier, is_listed)[: 2 * limit])
+        is_cut = is_cut or len(flow_rows) == 2 * limit
+        dependents = _list_dependents(frontier, flow_rows)
         frontier = {dependent for dependent, _ in dependents} - visited
         visited |= frontier
         revisions |= dict.fromkeys(revision for _, revision in dependents)
@@ -129,28 +131,41 @@ def list_planned_dependents(system: str, filters: MapFilters) -> list[tuple[str,
     has_contracts = Exists(IndexedContract.objects.filter(revision=OuterRef("revision")).exclude(provider_slug=""))
     provided = IndexedParty.objects.filter(is_planned, ~has_contracts, system_slug=system, role="provider")
     consumers = IndexedParty.objects.filter(revision__in=provided.values("revision"), role="consumer")
-    dependents = shorten(_select_dependents({system}, is_planned), 2 * MAX_NEAR, "planned users")
+    dependents = _list_dependents({system}, shorten(_select_flows({system}, is_planned), 2 * MAX_NEAR, "planned users"))
     dependents += shorten(consumers.order_by("id").values_list("system_slug", "revision"), MAX_NEAR, "planned users")
     return sorted({(slug, revision) for slug, revision in dependents if slug not in ("", system)})
 
 
-def _select_dependents(systems: set[str], is_listed: Q) -> QuerySet[Any, tuple[str, int]]:
-    """Return the systems that depend on one of these, through calls, events, or topics of records without events.
+def _list_dependents(systems: set[str], flow_rows: list[Any]) -> list[tuple[str, int]]:
+    """Return the systems that depend on one of these, each with a version that says so."""
+    dependents = []
+    for revision, *columns in flow_rows:
+        for dependent, needed in trace_flow(*columns).list_needs():
+            if dependent and needed in systems:
+                dependents.append((dependent, revision))
+    return dependents
 
-    Each comes with a version that says so.
-    """
-    calls = IndexedContract.objects.filter(is_listed, provider_slug__in=systems).exclude(consumer_slug="")
+
+def _select_flows(systems: set[str], is_listed: Q) -> QuerySet[Any, Any]:
+    """Select the flows in which one of these may be needed: contracts, events, and topics of records without events."""
+    may_be_needed = Q(provider_slug__in=systems) | Q(through_slug__in=systems)
+    contracts = IndexedContract.objects.filter(is_listed, may_be_needed | Q(protocol="file", consumer_slug__in=systems))
     events = IndexedEvent.objects.filter(is_listed, publisher_slug__in=systems)
     has_events = Exists(IndexedEvent.objects.filter(revision=OuterRef("revision")))
     topics = IndexedTopic.objects.filter(is_listed, ~has_events, producer__in=systems)
     readers = topics.filter(revision__indexed_parties__role="consumer").exclude(
         revision__indexed_parties__system_slug=""
     )
-    dependents = calls.values_list("consumer_slug", "revision").union(
-        events.values_list(Func("consumer_slugs", function="unnest"), "revision"),
-        readers.values_list("revision__indexed_parties__system_slug", "revision"),
+    flows = contracts.values_list("revision", *FLOW_COLUMNS).union(
+        _select_as_messages(events, Func("consumer_slugs", function="unnest"), "publisher_slug"),
+        _select_as_messages(readers, "revision__indexed_parties__system_slug", "producer"),
     )
-    return dependents.order_by("revision", "consumer_slug")
+    return flows.order_by("revision", "consumer_slug")
+
+
+def _select_as_messages(rows: QuerySet[Any], reader: str | Func, publisher: str) -> QuerySet[Any, Any]:
+    rows = rows.annotate(protocol=Value("amqp"), written_by=Value(""), through=Value(""))
+    return rows.values_list("revision", "protocol", reader, publisher, "written_by", "through")
 
 
 def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
@@ -178,7 +193,8 @@ _PARTS = """
     SELECT json_build_object(
         'parties', ARRAY(SELECT json_build_array(role, system_slug, team_slug)
             FROM registry_indexedparty WHERE revision_id = asked ORDER BY id),
-        'contracts', ARRAY(SELECT json_build_array(protocol, consumer_slug, provider_slug, name)
+        'contracts', ARRAY(SELECT json_build_array(
+                protocol, consumer_slug, provider_slug, written_by, through_slug, protocol_name, name)
             FROM registry_indexedcontract WHERE revision_id = asked ORDER BY id),
         'topics', ARRAY(SELECT json_build_array(name, broker, producer, dead_letter)
             FROM registry_indexedtopic WHERE revision_id = asked ORDER BY id),
@@ -230,7 +246,8 @@ def _build_event(name: str, publisher: str, consumers: list[str], topic: str, ev
 
 _USES = """
 WITH used(revision_id, name, user_slug, used_slug) AS (
-    (SELECT revision_id, name, consumer_slug, provider_slug FROM registry_indexedcontract
+    (SELECT revision_id, name, consumer_slug, unnest(array_remove(ARRAY[provider_slug, through_slug], ''))
+        FROM registry_indexedcontract
         WHERE revision_id IN ({revision_ids}) AND consumer_slug <> '' AND provider_slug <> '' ORDER BY id)
     UNION ALL
     (SELECT revision_id, name, unnest(consumer_slugs), publisher_slug FROM registry_indexedevent

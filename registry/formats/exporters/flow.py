@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from registry.design.flows import trace_contract
 from registry.design.record import DesignRecord, labels
 from registry.design.record.base import format_duration
 from registry.design.record.contracts import Contract
@@ -54,22 +55,22 @@ class Call:
     @property
     def protocol(self) -> str:
         """The display name of the contract's protocol."""
-        if not self.contract.base_urls:
-            return labels.format_choice(self.contract.protocol or "")
+        if self.contract.protocol == "other":
+            return labels.name_protocol("other", self.contract.protocol_name)
         return labels.format_protocol(self.contract)
 
     @property
     def is_handed_over(self) -> bool:
         """Whether the provider delivers something that the consumer fetches, as with files and messages."""
-        return self.contract.protocol == "amqp" or self.is_download
+        return trace_contract(self.contract).is_from_provider
 
     @property
     def is_download(self) -> bool:
-        return self.contract.protocol == "file" and self.contract.definition.written_by == "provider"
+        return self.contract.protocol == "file" and self.is_handed_over
 
     @property
     def is_upload(self) -> bool:
-        return self.contract.protocol == "file" and self.contract.definition.written_by == "consumer"
+        return trace_contract(self.contract).is_upload
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,12 +196,25 @@ class _FlowBuilder:
         if contract.protocol == "file":
             location = (definition.location or "").removesuffix("/").split("://")[-1]
             facts = tuple(fact for fact in (location, definition.schedule) if fact)
-            return Intermediary("files", definition.file_pattern or "Files", facts)
+            return Intermediary(
+                "files", definition.file_pattern or "Files", (*facts, *self.describe_middleware(contract))
+            )
         if contract.protocol == "amqp":
             key = (f"key {definition.routing_key}",) if definition.routing_key else ()
-            return Intermediary("exchange", definition.exchange or "Message exchange", key)
-        gateway = self.record.topology.gateway
+            return Intermediary(
+                "exchange", definition.exchange or "Message exchange", (*key, *self.describe_middleware(contract))
+            )
+        gateway = self.name_middleware(contract) or self.record.topology.gateway
         return Intermediary("gateway", gateway) if gateway else None
+
+    def name_middleware(self, contract: Contract) -> str:
+        slug = trace_contract(contract).through
+        return self.system_names.get(slug, slug)
+
+    def describe_middleware(self, contract: Contract | None) -> tuple[str, ...]:
+        if contract and (name := self.name_middleware(contract)):
+            return (f"through {name}",)
+        return ()
 
     def get_sort_key(self, call: Call) -> tuple[int, int, int, int]:
         kinds = ("gateway", "exchange", "files")
@@ -248,7 +262,7 @@ class _FlowBuilder:
         common_queue = self.record.topology.dead_letter_queue
         if topic.name != common_queue and not any(other.dead_letter for other in self.record.topics):
             dead_letter = common_queue
-        details = tuple(detail for detail in (parts, retention) if detail)
+        details = tuple(detail for detail in (parts, retention, *self.describe_middleware(contract)) if detail)
         return Channel(topic.name or "queue", topic.kind or "topic", details, tuple(links), dead_letter)
 
     def build_reader_links(self, topic: Topic, events: list[Event], contract: Contract | None) -> list[Link]:

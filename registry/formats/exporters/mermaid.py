@@ -4,7 +4,6 @@ import itertools
 import re
 from collections.abc import Iterator
 
-from registry.design.record import labels
 from registry.design.record.contracts import Contract
 
 from .flow import SIDES, Call, Channel, Flow, Side, summarize_breaker, summarize_retry
@@ -110,7 +109,7 @@ def _write_edges(flow: Flow, chart: Mermaid) -> Iterator[str]:
 
 
 def _write_call(call: Call, chart: Mermaid) -> Iterator[str]:
-    label = f'|"{chart.escape_text(call.name + " " + labels.format_protocol(call.contract))}"|'
+    label = f'|"{chart.escape_text(call.name + " " + call.protocol)}"|'
     chain = ["service " + call.caller.key, *filter(chart.knows, (f"breaker {call.name}", f"retry {call.name}"))]
     ids = [chart.get_id(key) for key in chain]
     yield from (f"    {a} --> {b}" for a, b in itertools.pairwise(ids))

@@ -162,7 +162,9 @@ class _Drawing:
                 return
             if not call.is_handed_over:
                 self.strands.append(_Strand(row, caller_keys, forward, (call.name,), "connect", "is-call"))
-                self.strands.append(_Strand(row, callee_keys, not forward, (), "provide", "is-message"))
+                self.strands.append(
+                    _Strand(row, callee_keys, not forward, ("writer not stated",), "provide", "is-message")
+                )
                 return
             self.strands.append(_Strand(row, caller_keys, forward, (call.name,), "fetch", "is-call"))
             self.strands.append(_Strand(row, callee_keys, not forward, (), "write", "is-message"))

@@ -23,6 +23,8 @@ from .revisions import Revision
 
 NEWEST_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW, Revision.State.APPROVED)
 """A version in one of these states is planned unless it is live."""
+FLOW_COLUMNS = ("protocol", "consumer_slug", "provider_slug", "written_by", "through_slug")
+"""The arguments of `trace_flow` in a contract's row."""
 JUST_ENDED = timedelta(seconds=30)
 _IS_CALL = Q(is_compared=True, protocol__in=CALL_PROTOCOLS)
 
@@ -112,6 +114,9 @@ class IndexedContract(models.Model):
     protocol = models.CharField(max_length=20, blank=True)
     consumer_slug = models.CharField(max_length=100, blank=True)
     provider_slug = models.CharField(max_length=100, blank=True)
+    through_slug = models.CharField(max_length=100, blank=True, default="", db_default="")
+    written_by = models.CharField(max_length=10, blank=True, default="", db_default="")
+    protocol_name = models.CharField(max_length=300, blank=True, default="", db_default="")
     criticality = models.CharField(max_length=20, blank=True)
     classification = models.CharField(max_length=20, blank=True, default="", db_default="")
     attempts = models.PositiveIntegerField(null=True)
@@ -131,6 +136,7 @@ class IndexedContract(models.Model):
         indexes = (
             models.Index(fields=("consumer_slug",), name="indexed_contract_by_consumer"),
             models.Index(fields=("provider_slug",), name="indexed_contract_by_provider"),
+            models.Index(fields=("through_slug",), name="indexed_contract_by_through"),
             models.Index(fields=("classification", "revision"), name="indexed_contract_by_data"),
             models.Index(
                 fields=("consumer_slug",),

@@ -2,6 +2,7 @@
 
 from functools import cached_property
 
+from django.contrib.postgres.indexes import GinIndex, OpClass
 from django.db import models
 from django.db.models import Q
 
@@ -13,6 +14,7 @@ from registry.design.writing.places import RecordNode
 
 from ..accounts.people import Person
 from ..checks import SHA256, set_exactly_when
+from .free_text import FREE_TEXT
 from .integrations import Integration
 
 
@@ -78,6 +80,7 @@ class Revision(models.Model):
             models.Index(fields=("created_by",), condition=Q(state="draft"), name="revision_draft_by_creator"),
             models.Index(fields=("id",), condition=Q(state="draft"), name="revision_draft"),
             models.Index(fields=("content_hash",), opclasses=("varchar_pattern_ops",), name="revision_by_hash"),
+            GinIndex(OpClass(FREE_TEXT, name="gin_trgm_ops"), name="revision_by_free_text"),
         )
 
     def __str__(self) -> str:

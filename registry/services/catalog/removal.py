@@ -11,6 +11,7 @@ from registry.models import (
     TEAM_ROLES,
     ApprovalRule,
     Environment,
+    IndexedContract,
     IndexedParty,
     Integration,
     Person,
@@ -86,6 +87,10 @@ def plan_team_deletion(team: Team) -> DeletionPlan:
 def plan_system_deletion(system: System) -> DeletionPlan:
     plan = DeletionPlan(f"The system {system.slug}", model_to_dict(system))
     _block_if_party(plan, IndexedParty.objects.filter(system_slug=system.slug))
+    passing = list_names(
+        IndexedContract.objects.not_retired().filter(through_slug=system.slug), "revision__integration__slug"
+    )
+    plan.block_if_used("integrations that pass through it", passing, REMOVE_FROM_RECORDS)
     _block_if_in_rules(plan, ApprovalRule.objects.filter(systems__contains=[system.slug]))
     _block_if_valid(plan, Token.objects.filter(system=system))
     plan.add_dependents(system)

@@ -38,7 +38,7 @@ STAYING = {
 }
 BY_NAME = {
     "blocks": "IndexedParty.system_slug IndexedParty.team_slug ApprovalRule.systems ApprovalRule.teams Webhook.team "
-    "IndexedContract.environments IndexedParty.named_team_slug",
+    "IndexedContract.environments IndexedContract.through_slug IndexedParty.named_team_slug",
     "the record's parties decide": "IndexedContract.consumer_slug IndexedContract.provider_slug "
     "IndexedEvent.publisher_slug IndexedEvent.consumer_slugs Handover.system_slug Handover.team_slug "
     "Handover.named_team_slug",

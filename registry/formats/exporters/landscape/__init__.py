@@ -7,6 +7,7 @@ from .graph import (
     Graph,
     Link,
     MapNode,
+    Need,
     Party,
     ServingEnvironment,
     System,

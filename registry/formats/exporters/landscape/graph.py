@@ -3,13 +3,12 @@
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Literal, NamedTuple
 
+from registry.design.flows import Flow, FlowKind, trace_flow, trace_message
 from registry.design.record import labels
 
 LEVELS = ("low", "medium", "high", "critical")
-HANDED_OVER = ("amqp", "file")
-"""Protocols in which the provider delivers something that the consumer fetches."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,8 +23,15 @@ class Contract:
     protocol: str
     consumer: str
     provider: str
+    written_by: str = ""
+    through: str = ""
+    protocol_name: str = ""
     name: str = ""
     expected_per_minute: int = 0
+
+    @property
+    def flow(self) -> Flow:
+        return trace_flow(self.protocol, self.consumer, self.provider, self.written_by, self.through)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,19 +101,35 @@ class MapNode:
     """The slug of the system or team."""
 
 
+class Need(NamedTuple):
+    """A place that is hit if another one is down, and the integrations that say so."""
+
+    dependent: str
+    needed: str
+    agreements: tuple[Agreement, ...] = ()
+
+
+class _Use(NamedTuple):
+    agreement: Agreement
+    flow: Flow
+    label: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Link:
     """A line on the map: calls or messages from `start` to `end`."""
 
     start: str
     end: str
-    kind: Literal["call", "message"]
+    kind: FlowKind
     protocols: tuple[str, ...]
     agreements: tuple[Agreement, ...]
     observed_load: str = ""
     """Set for calls that run without a design."""
     versions: tuple[Agreement, ...] = field(default=(), compare=False)
     """All that have this line. `agreements` has one of each integration."""
+    needs: tuple[Need, ...] = field(default=(), compare=False)
+    """Those of all flows on this line. With middleware, they also name places beyond its ends."""
 
     @property
     def key(self) -> str:
@@ -120,11 +142,9 @@ class Link:
         return bool(self.agreements) and self.state in ("active", "deprecated")
 
     @property
-    def dependency(self) -> tuple[str, str]:
-        """The dependent place and the place it depends on. Callers depend on what they call, and readers on what they
-        read.
-        """
-        return (self.start, self.end) if self.kind == "call" else (self.end, self.start)
+    def needed_end(self) -> str:
+        """The end that is called, or read from."""
+        return next((need.needed for need in self.needs if need.needed in (self.start, self.end)), self.end)
 
     @property
     def state(self) -> str:
@@ -153,6 +173,12 @@ class Graph:
     teams: Mapping[str, str] = field(default_factory=dict)
     """The names of teams by slug."""
 
+    def list_needs(self) -> list[Need]:
+        needs = []
+        for link in self.links:
+            needs += [need for need in link.needs if need.dependent in self.places and need.needed in self.places]
+        return needs
+
     def restrict_to(self, keys: set[str]) -> "Graph":
         """Return the part of the map with these places."""
         places = {key: place for key, place in self.places.items() if key in keys}
@@ -172,49 +198,57 @@ def build_graph(agreements: Iterable[Agreement], systems: Iterable[System] = ())
     """Return the map of these integrations, in which each system occurs once."""
     all_agreements = list(agreements)
     catalog = {system.slug: system for system in systems}
-    lines: dict[tuple[str, str, Literal["call", "message"]], list[tuple[str, Agreement]]] = {}
+    lines: dict[tuple[str, str, FlowKind], list[_Use]] = defaultdict(list)
     for agreement in all_agreements:
-        for start, end, kind, protocol in _iter_lines(agreement):
-            if start != end:
-                lines.setdefault((start, end, kind), []).append((protocol, agreement))
+        for use in _iter_uses(agreement):
+            for start, end in use.flow.list_hops():
+                lines[start, end, use.flow.kind].append(use)
     links = tuple(_build_link(*key, uses) for key, uses in sorted(lines.items()))
     teams = {system.team: system.team_name for system in catalog.values() if system.team}
     return Graph(_build_places(all_agreements, links, catalog), links, teams)
 
 
-def _build_link(start: str, end: str, kind: Literal["call", "message"], uses: list[tuple[str, Agreement]]) -> Link:
-    """Of several versions of an integration, the most critical live one stands for it."""
-    agreements: dict[str, Agreement] = {}
+def _build_link(start: str, end: str, kind: FlowKind, uses: list[_Use]) -> Link:
+    agreements = _choose_versions(use.agreement for use in uses)
+    is_planned = {agreement.slug: agreement.is_planned for agreement in agreements}
     protocols = set()
-    for protocol, agreement in sorted(uses, key=lambda use: (use[1].is_planned, -_rank(use[1].criticality))):
-        first = agreements.setdefault(agreement.slug, agreement)
-        if protocol and first.is_planned == agreement.is_planned:
-            protocols.add(protocol)
-    versions = {agreement.revision_id: agreement for _, agreement in uses}
-    ordered = tuple(sorted(agreements.values(), key=lambda agreement: agreement.name))
-    return Link(start, end, kind, tuple(sorted(protocols)), ordered, versions=tuple(versions.values()))
+    agreements_by_need = defaultdict(list)
+    for agreement, flow, label in uses:
+        if label and is_planned[agreement.slug] == agreement.is_planned:
+            protocols.add(label)
+        for pair in flow.list_needs():
+            agreements_by_need[pair].append(agreement)
+    needs = tuple(Need(*pair, _choose_versions(own)) for pair, own in agreements_by_need.items())
+    versions = {use.agreement.revision_id: use.agreement for use in uses}
+    return Link(start, end, kind, tuple(sorted(protocols)), agreements, versions=tuple(versions.values()), needs=needs)
 
 
-def _iter_lines(agreement: Agreement) -> Iterator[tuple[str, str, Literal["call", "message"], str]]:
-    """Yield the lines of an integration: its calls, and its messages from and to their topics."""
-    producers = {topic.producer for topic in agreement.topics}
-    for contract in agreement.contracts:
-        consumer, provider = contract.consumer, contract.provider
-        if not consumer or not provider or (contract.protocol == "amqp" and provider in producers):
-            continue  # messages of this contract use its provider's topic
-        label = labels.format_choice(contract.protocol) if contract.protocol else ""
-        if contract.protocol in HANDED_OVER:
-            yield provider, consumer, "message", label
-        else:
-            yield consumer, provider, "call", label
+def _choose_versions(versions: Iterable[Agreement]) -> tuple[Agreement, ...]:
+    """Of several versions of an integration, the most critical live one stands for it."""
+    by_slug: dict[str, Agreement] = {}
+    for version in sorted(versions, key=lambda version: (version.is_planned, -_rank(version.criticality))):
+        by_slug.setdefault(version.slug, version)
+    return tuple(sorted(by_slug.values(), key=lambda agreement: agreement.name))
+
+
+def _iter_uses(agreement: Agreement) -> Iterator[_Use]:
+    """Messages are drawn from and to their topics. Those that no topic carries get a line of their own."""
+    pairs_on_topics = set()
     for topic in list_live_topics(agreement):
-        if topic.producer:
-            yield topic.producer, get_topic_key(topic), "message", ""
+        yield _Use(agreement, trace_message(topic.producer, get_topic_key(topic)))
         for reader in list_readers(topic, agreement):
-            yield get_topic_key(topic), reader, "message", ""
-    for event in agreement.events if not agreement.topics else ():
-        for reader in event.consumers if event.publisher else ():
-            yield event.publisher, reader, "message", "events"
+            pairs_on_topics.add((topic.producer, reader))
+            yield _Use(agreement, trace_message(get_topic_key(topic), reader))
+    for contract in agreement.contracts:
+        flow, label = contract.flow, labels.name_protocol(contract.protocol, contract.protocol_name)
+        if flow.kind == "undirected":
+            label += ", direction not stated"
+        if contract.protocol != "amqp" or flow.through or (flow.source, flow.target) not in pairs_on_topics:
+            yield _Use(agreement, flow, label)
+    for event in agreement.events:
+        for reader in event.consumers:
+            if (event.publisher, reader) not in pairs_on_topics:
+                yield _Use(agreement, trace_message(event.publisher, reader), "events")
 
 
 def list_live_topics(agreement: Agreement) -> list[Topic]:

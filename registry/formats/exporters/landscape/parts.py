@@ -2,7 +2,8 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
-from typing import Literal
+
+from registry.design.flows import FlowKind
 
 from .graph import Graph, Link, MapNode
 from .reach import filter_systems, find_blast_radius
@@ -22,7 +23,11 @@ def select_around(graph: Graph, key: str) -> Graph:
         if other in systems
     )
     topics = {place.key for place in graph.places.values() if place.kind == "topic" and used[place.key] > 1}
-    return graph.restrict_to(systems | topics)
+    passed_places = set()
+    for link in graph.links:
+        if any({need.dependent, need.needed} <= systems for need in link.needs):
+            passed_places |= {link.start, link.end}
+    return graph.restrict_to(systems | topics | passed_places)
 
 
 def focus_on_team(graph: Graph, team: str) -> Graph:
@@ -32,7 +37,7 @@ def focus_on_team(graph: Graph, team: str) -> Graph:
         return place if place.team == team else _build_team_place(place.team, graph.teams)
 
     representatives = {key: collapse(place) for key, place in graph.places.items()}
-    merged: dict[tuple[str, str, Literal["call", "message"]], list[Link]] = defaultdict(list)
+    merged: dict[tuple[str, str, FlowKind], list[Link]] = defaultdict(list)
     for link in graph.links:
         start, end = representatives[link.start], representatives[link.end]
         if start != end and team in (start.team, end.team):
@@ -43,7 +48,7 @@ def focus_on_team(graph: Graph, team: str) -> Graph:
     return Graph(dict(sorted(places.items())), links, graph.teams)
 
 
-def _merge_links(start: str, end: str, kind: Literal["call", "message"], links: list[Link]) -> Link:
+def _merge_links(start: str, end: str, kind: FlowKind, links: list[Link]) -> Link:
     protocols = {protocol for link in links for protocol in link.protocols}
     agreements = {agreement.slug: agreement for link in links for agreement in link.agreements}
     return Link(

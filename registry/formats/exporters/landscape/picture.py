@@ -17,7 +17,8 @@ MAX_LABEL_WIDTH = 150.0
 MAX_UNWRAPPED_LENGTH = 12
 LABEL_SIZE = 12
 LABEL_LINE = 15
-STATUS_WIDTHS = {"call": 98, "message": 106}
+STATUS_WIDTHS = {"call": 98, "message": 106, "undirected": 106}
+MERMAID_LINES = {"call": "-->", "message": "-.->", "undirected": "-.-"}
 """The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
 SHAPES: dict[str, Shape] = {"system": "box", "topic": "queue", "team": "box"}
@@ -60,8 +61,9 @@ def render_landscape_svg(
     highlighted = affected | {focus} if focus else frozenset(graph.places)
     body = []
     for index, link in enumerate(graph.links):
-        dependent, dependency = link.dependency
-        is_highlighted = not focus or (dependent in affected and dependency in highlighted)
+        is_highlighted = not focus or any(
+            need.dependent in affected and need.needed in highlighted for need in link.needs
+        )
         status = (statuses or {}).get(link.key)
         label = _render_label(graph, link, layout.labels.get(f"e{index}"), status)
         curve = layout.lines[f"e{index}"]
@@ -204,9 +206,12 @@ def _render_line(
     state = {"active": "", "proposed": "not live yet"}.get(link.state, link.state)
     title = ": ".join(filter(None, (state, link.words, names, status.text if status else "")))
     svg = f"<title>{escape_xml(title)}</title>"
-    path = f'd="M{first}C{" ".join(rest)}" fill="none"'
+    last_piece = f"L{format_coords(*tip)}" if link.kind == "undirected" else ""
+    path = f'd="M{first}C{" ".join(rest)}{last_piece}" fill="none"'
     svg += f'<path class="map-target" {path}/><path class="topo-line" {path} stroke="currentColor"/>'
-    svg += _render_arrow(points[-1], tip) + label
+    if link.kind != "undirected":
+        svg += _render_arrow(points[-1], tip)
+    svg += label
     css = f"map-line topo-edge is-{link.kind} is-{link.state}{'' if is_highlighted else ' is-dim'}"
     css += f" is-{status.level}" if status else ""
     ends = f'data-from="{escape_xml(link.start)}" data-to="{escape_xml(link.end)}"'
@@ -247,7 +252,7 @@ def write_landscape_mermaid(graph: Graph) -> str:
     for link in graph.links:
         text = chart.escape_text(_describe_line(link))
         label = f'|"{text}"|' if text else ""
-        arrow = "-->" if link.kind == "call" else "-.->"
+        arrow = MERMAID_LINES[link.kind]
         lines.append(f"    {chart.get_id('place ' + link.start)} {arrow}{label} {chart.get_id('place ' + link.end)}")
     return "\n".join(lines) + "\n"
 

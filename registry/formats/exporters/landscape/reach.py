@@ -4,7 +4,7 @@ from collections import defaultdict, deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from .graph import Agreement, Graph, Link, MapNode
+from .graph import Agreement, Graph, MapNode, Need
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,18 +24,20 @@ def find_blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dic
     """
     if key not in graph.places:
         return {}
-    arrivals: dict[str, list[tuple[str, Link]]] = defaultdict(list)
-    for link in graph.links:
-        dependent, dependency = reversed(link.dependency) if backwards else link.dependency
-        arrivals[dependency].append((dependent, link))
+    arrivals: dict[str, list[tuple[str, Need]]] = defaultdict(list)
+    for need in graph.list_needs():
+        if backwards:
+            arrivals[need.dependent].append((need.needed, need))
+        else:
+            arrivals[need.needed].append((need.dependent, need))
     reached = {key: Reach(graph.places[key], 0, None, ())}
     current_level = deque([key])
     next_level: deque[str] = deque()
     while current_level:
         current = current_level.popleft()
-        for dependent, link in arrivals[current]:
+        for dependent, need in arrivals[current]:
             if dependent not in reached:
-                reached[dependent] = _build_reach(graph.places[dependent], reached[current], link)
+                reached[dependent] = _build_reach(graph.places[dependent], reached[current], need)
                 (current_level if reached[dependent].place.kind == "topic" else next_level).append(dependent)
         if not current_level:
             current_level, next_level = next_level, deque()
@@ -43,13 +45,13 @@ def find_blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dic
     return dict(sorted(reached.items(), key=lambda entry: entry[1].steps))
 
 
-def _build_reach(place: MapNode, previous: Reach, link: Link) -> Reach:
+def _build_reach(place: MapNode, previous: Reach, need: Need) -> Reach:
     is_topic = place.kind == "topic"
     through = previous.through if previous.place.kind == "topic" else previous.place
-    agreements = link.agreements
+    agreements = need.agreements
     if previous.place.kind == "topic":
         shared = {agreement.slug for agreement in previous.agreements}
-        agreements = tuple(agreement for agreement in link.agreements if agreement.slug in shared) or link.agreements
+        agreements = tuple(agreement for agreement in need.agreements if agreement.slug in shared) or need.agreements
     return Reach(place, previous.steps + (not is_topic), through, agreements)
 
 

@@ -53,7 +53,7 @@ def test_calls_point_to_the_provider_and_files_to_the_reader() -> None:
     agreements = [
         build_call("a", "shop", "stock"),
         build_call("b", "shop", "stock", "grpc"),
-        build_call("c", "ledger", "bank", "file"),
+        Agreement("c", "C", contracts=(Contract("file", "ledger", "bank", written_by="provider"),)),
     ]
     assert list_links(build_graph(agreements)) == [
         ("bank", "message", "Files", "ledger"),

@@ -1,0 +1,55 @@
+"""Records that name a system only in text. The registry can't tell whether they depend on it."""
+
+import re
+from dataclasses import dataclass
+from itertools import combinations
+
+from django.db.models import Exists, OuterRef
+from django.db.models.fields.json import KT
+
+from registry.support.shortening import shorten
+
+from .authoring.free_text import FREE_TEXT
+from .authoring.index import IndexedContract, IndexedParty
+from .catalog import System
+from .landscape import MapFilters
+
+MAX_LISTED = 20
+MAX_WORDS = 6
+_SEPARATOR = "[ ._/-]*"
+
+
+@dataclass(frozen=True, slots=True)
+class Mention:
+    integration_slug: str
+    integration_name: str
+    version: str
+    is_gateway: bool
+
+
+def list_mentions(system: System, filters: MapFilters) -> list[Mention]:
+    """Return one for each integration. Letter case, spaces and hyphens don't matter."""
+    pattern = _build_pattern(system)
+    is_party = Exists(IndexedParty.objects.filter(revision=OuterRef("pk"), system_slug=system.slug))
+    is_passed = Exists(IndexedContract.objects.filter(revision=OuterRef("pk"), through_slug=system.slug))
+    versions = filters.select_versions().annotate(text=FREE_TEXT).filter(~is_party, ~is_passed, text__iregex=pattern)
+    columns = ("integration__slug", "integration__name", "major", "minor", KT("document__topology__gateway"), "text")
+    rows = versions.order_by("-is_live", "integration__name", "-pk").values_list(*columns)
+    mentions: dict[str, Mention] = {}
+    for slug, name, major, minor, gateway, text in shorten(rows, MAX_LISTED, "mentions"):
+        # Withheld text is only masked as it is read, and must not be found by a system's name.
+        if re.search(pattern, text, re.IGNORECASE):
+            is_gateway = re.search(pattern, f'["{gateway or ""}"]', re.IGNORECASE) is not None
+            mentions.setdefault(slug, Mention(slug, name, f"{major}.{minor}", is_gateway))
+    return list(mentions.values())
+
+
+def _build_pattern(system: System) -> str:
+    """A whole name counts anywhere. As the gateway, a part of it is enough: Kong for Kong Gateway."""
+    names, parts = set(), set()
+    for name in (system.name, system.slug):
+        words = [re.escape(word) for word in re.findall("[^ ._/-]+", name.lower())]
+        names.add(_SEPARATOR.join(words))
+        for start, end in combinations(range(min(len(words), MAX_WORDS) + 1), 2):
+            parts.add(_SEPARATOR.join(words[start:end]))
+    return rf'\W({"|".join(sorted(names - {""}))})\W|^\["({"|".join(sorted(parts))})"'
