@@ -6,13 +6,13 @@ from django.utils.safestring import SafeString
 from markdown_it import MarkdownIt
 
 from registry.design import secret_text
-from registry.design.note_markup import keep_urls
+from registry.design.note_markup import keep_paths, keep_urls
 from registry.models import Comment, PendingComment
 from registry.support import advice
 
 register = template.Library()
-_MARKDOWN = MarkdownIt("js-default").disable("image").use(keep_urls)
-_COMMENT_MARKDOWN = MarkdownIt("js-default", {"breaks": True}).disable("image").use(keep_urls)
+_MARKDOWN = MarkdownIt("js-default").disable("image").use(keep_urls).use(keep_paths)
+_COMMENT_MARKDOWN = MarkdownIt("js-default", {"breaks": True}).disable("image").use(keep_urls).use(keep_paths)
 
 
 @register.filter

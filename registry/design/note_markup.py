@@ -26,6 +26,30 @@ ATTRIBUTES = {
 _TAG_START = re.compile(r"<(/?)([A-Za-z][\w:-]*)?")
 _WORD = re.compile(r"[^\W_]+")
 _URL_AFTER_SCHEME = re.compile(r"://(?:(?!&#?\w+;)[\w\-.~:/?#@!$&'()*+,;=%])*")
+_PATH_ROOT = re.compile(r"(?:(?<![^\W_])[A-Za-z]:|%\w+%|(?<![^\s(\[*_])\.\.?)\Z")
+_SERVER = re.compile(r"\\\\(?:[\w.$@-]{2,}|[.?])(?=\\(?!\\))")
+_NAME = r"(?:[^\s\\<>|\"`\[\]]|<\w+>|\[\w+\])"
+_FOLDERS = re.compile(rf"(?:\\(?!\\)(?:{_NAME}+(?: [\w()&.-]+){{1,4}}(?=\\)|{_NAME}*))+")
+_RELATIVE_FOLDERS = re.compile(rf"\\[^\W_][\w.-]+(?:\\(?!\\){_NAME}*)+")
+_CLOSING_MARKS = "_*~.,;:!?)'"
+"""At the end of a URL or path, these may close an emphasis around it."""
+
+
+def keep_paths(parser: MarkdownIt) -> None:
+    """A plug-in that reads no escapes within a Windows path. One whose backslashes are doubled is Markdown."""
+    parser.inline.ruler.before("escape", "path", _read_path)
+
+
+def _read_path(state: StateInline, silent: bool) -> bool:
+    if state.src[state.pos] != "\\":
+        return False
+    if server := _SERVER.match(state.src, state.pos, state.posMax):
+        folders = _FOLDERS.match(state.src, server.end(), state.posMax)
+    elif _PATH_ROOT.search(state.src, max(0, state.pos - 40), state.pos):
+        folders = _FOLDERS.match(state.src, state.pos, state.posMax)
+    else:
+        folders = _RELATIVE_FOLDERS.match(state.src, state.pos, state.posMax)
+    return _keep_text(state, folders, silent)
 
 
 def keep_urls(parser: MarkdownIt) -> None:
@@ -34,11 +58,13 @@ def keep_urls(parser: MarkdownIt) -> None:
 
 
 def _read_url(state: StateInline, silent: bool) -> bool:
-    url = _URL_AFTER_SCHEME.match(state.src, state.pos, state.posMax)
-    if url is None:
+    return _keep_text(state, _URL_AFTER_SCHEME.match(state.src, state.pos, state.posMax), silent)
+
+
+def _keep_text(state: StateInline, ending: re.Match[str] | None, silent: bool) -> bool:
+    if ending is None:
         return False
-    # What stands at its end may close an emphasis around it.
-    text = url[0].rstrip("_*~.,;:!?)'")
+    text = state.src[state.pos : ending.end()].rstrip(_CLOSING_MARKS)
     if not silent:
         state.pending += text
     state.pos += len(text)
@@ -46,8 +72,9 @@ def _read_url(state: StateInline, silent: bool) -> bool:
 
 
 @cache
-def get_parser() -> MarkdownIt:
-    return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"]).use(keep_urls)
+def get_parser(*, keeps_paths: bool = True) -> MarkdownIt:
+    parser = MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"]).use(keep_urls)
+    return parser.use(keep_paths) if keeps_paths else parser
 
 
 def parse_note(text: str) -> list[Token]:
