@@ -36,8 +36,6 @@ UNTITLED_BLOCKS = ("parties", "overview.custom_fields")
 """On paper, they would seem to belong to the heading before them."""
 GROUPED_BLOCKS = ("contracts.*.policy.", "contracts.*.operations.", "contracts.*.definition.frames.")
 MAX_KEPT_LINES = 25
-LINE_LENGTH = 100
-LINE_HEIGHT_MM = 5
 
 
 def write_chapters(
@@ -79,6 +77,8 @@ class _PageWriter:
                 yield from self._write_paragraph(element, block, explained_block)
             else:
                 yield from self._write_block(element, block)
+        elif has_class(element, "is-unused") and element.h2:
+            yield replace(self._write_heading(element.h2, node), legend="(nothing stated)")
         elif element.name in (*LEVELS, "h5"):
             yield self._write_heading(element, node)
         elif element.name == "dl":
@@ -171,8 +171,6 @@ def _keep_with_next(blocks: list[Block]) -> list[Block]:
     kept: list[Block] = []
     line_count = 0
     for block in reversed(blocks):
-        line_count += int(block.size[1]) // LINE_HEIGHT_MM
-        for text in (block.text, *(" ".join(map(join_runs, row)) for row in block.rows)):
-            line_count += len(text.splitlines()) + len(text) // LINE_LENGTH
+        line_count += block.estimate_lines()
         kept.insert(0, replace(block, keeps_with_next=True) if line_count <= MAX_KEPT_LINES else block)
     return kept

@@ -59,10 +59,10 @@ def _iter_runs(element: PageElement, style: Run, *, stresses_values: bool) -> It
 
 
 def write_table(table: Tag) -> Iterator[Block]:
-    """Empty columns are left out. If too many remain, each row becomes a list of labels and values."""
+    """Empty columns are left out. If too many remain in a stacked table, each row becomes labels and values."""
     head, *rows = (list(map(_read_cell, row.find_all(("th", "td")))) for row in table.find_all("tr"))
     for block in build_table(head, rows):
-        if len(block.widths) <= MAX_COLUMNS:
+        if len(block.rows[0]) <= MAX_COLUMNS or not table.find_parent(class_="is-stacked"):
             yield block
             continue
         for row in filter(any, rows):

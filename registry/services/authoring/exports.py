@@ -8,7 +8,7 @@ from django.utils.module_loading import import_string
 
 from registry.design.record import DesignRecord
 from registry.formats.exporters import CannotExport, Exporter, File
-from registry.formats.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
+from registry.formats.exporters.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
 from registry.formats.importers.descriptions.type_names import index_type_names
 from registry.models import (
     AttachedFile,
@@ -89,12 +89,25 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
             )
             for past_revision in past_revisions
         ),
+        full_approval=_load_full_approval(review) if review and sign_offs else None,
         load_material=_load_material,
         # Its libraries are large, and only PDF and Word need them.
         write_chapters=lambda *content: import_string(settings.CHAPTER_WRITER)(*content),
         load_type_names=lambda: _load_type_names(revision),
         signatures=tuple(row for role in list_document_roles(review) for row in _build_signature_rows(role, sign_offs)),
     )
+
+
+def _load_full_approval(review: Review) -> FullApproval | None:
+    if not review.requirement.get("is_wording"):
+        return None
+    approvals = Review.objects.filter(integration=review.integration_id, state=Review.State.APPROVED, pk__lt=review.pk)
+    full_review = approvals.exclude(requirement__contains={"is_wording": True}).defer("document").latest("pk")
+    sign_offs = list(full_review.sign_offs.filter(voided_at=None))
+    rows: list[SignatureRow] = []
+    for role in list_document_roles(full_review):
+        rows += [row for row in _build_signature_rows(role, sign_offs) if row.name]
+    return FullApproval(full_review.version, tuple(rows))
 
 
 def _load_type_names(revision: Revision) -> dict[frozenset[str], str]:

@@ -44,6 +44,18 @@ class SignatureRow:
 
 
 @dataclass(frozen=True, slots=True)
+class FullApproval:
+    """The last version before a change of wording, which needed fewer signatures."""
+
+    version: str
+    signatures: tuple[SignatureRow, ...]
+
+    @property
+    def caption(self) -> str:
+        return f"Only wording has changed since version {self.version}, which had the last full approval:"
+
+
+@dataclass(frozen=True, slots=True)
 class Material:
     """What documents for readers show besides the record. Names are by slug, and files by the attachment's name."""
 
@@ -66,6 +78,7 @@ class Cover:
     history: tuple[HistoryRow, ...] = ()
     signatures: tuple[SignatureRow, ...] = ()
     slug: str = "integration"
+    full_approval: FullApproval | None = None
     load_material: Callable[[DesignRecord], Material] = field(default=lambda record: Material(), compare=False)
     load_type_names: Callable[[], Mapping[frozenset[str], str]] = field(default=dict, compare=False)
     """Returns the names of the schemas in the API descriptions, by the names of their fields."""
@@ -118,6 +131,17 @@ def _write_cover(record: DesignRecord, cover: Cover) -> Iterator[str]:
 
 def _write_approval(cover: Cover) -> Iterator[str]:
     yield write_heading(2, "Approval")
+    yield _write_signatures(cover.signatures)
+
+
+def write_full_approval(cover: Cover) -> Iterator[str]:
+    """Only for the web page. Programs read the Markdown, and expect one table of signatures."""
+    if cover.full_approval:
+        yield cover.full_approval.caption
+        yield _write_signatures(cover.full_approval.signatures)
+
+
+def _write_signatures(signatures: Iterable[SignatureRow]) -> str:
     empty = RawMarkdown(" ")
-    rows = [(row.role, row.name or empty, row.date or empty, row.signature or empty) for row in cover.signatures]
-    yield write_table(("Role", "Name", "Date", "Signature"), rows)
+    rows = [(row.role, row.name or empty, row.date or empty, row.signature or empty) for row in signatures]
+    return write_table(("Role", "Name", "Date", "Signature"), rows)

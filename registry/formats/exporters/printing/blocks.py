@@ -18,6 +18,9 @@ class Run(NamedTuple):
 
 
 Cell = list[Run]
+PORTRAIT_MM, LANDSCAPE_MM = (178, 225), (265, 150)
+LINE_LENGTH, LINE_HEIGHT_MM = 100, 5
+TABLE_FONT_PT = 8.5
 PAIR_WIDTHS = [0.28, 0.72]
 
 
@@ -32,15 +35,22 @@ class Block:
     level: int = 0
     widths: list[float] = field(default_factory=list)
     """The share of each column of a table."""
+    font_pt: float = TABLE_FONT_PT
     picture: bytes = b""
     """SVG, PNG or JPEG."""
     size: tuple[float, float] = (0, 0)
     """The width and height of a picture in millimetres."""
     legend: str = ""
-    """The small text below a picture."""
+    """The small text below a picture, or beside a heading."""
     is_landscape: bool = False
     keeps_with_next: bool = False
     """Whether it stays on the page of the block that follows it."""
+
+    def estimate_lines(self) -> int:
+        line_count = int(self.size[1]) // LINE_HEIGHT_MM
+        for text in (self.text, *(" ".join(map(join_runs, row)) for row in self.rows)):
+            line_count += len(text.splitlines()) + len(text) // LINE_LENGTH
+        return line_count
 
 
 def to_cell(text: str, *, is_code: bool = False) -> Cell:
@@ -84,15 +94,4 @@ def build_table(head: Sequence[Cell], rows: Sequence[Sequence[Cell]]) -> Iterato
     columns = [index for index in range(len(head)) if any(row[index] for row in filled_rows)]
     if columns:
         cells = [[row[index] for index in columns] for row in (head, *filled_rows)]
-        yield Block("table", rows=cells, widths=compute_widths(cells))
-
-
-def compute_widths(rows: list[list[Cell]]) -> list[float]:
-    """Give each column room for its longest word, and some more if it has long texts."""
-    needs = []
-    for column in zip(*rows, strict=True):
-        texts = [join_runs(cell) for cell in column]
-        longest_word = max((len(piece) for text in texts for piece in text.split()), default=0)
-        longest_text = min(max(map(len, texts)), 150)
-        needs.append(3 + max(min(longest_word, 28), 4 * longest_text**0.5 if longest_text > 16 else longest_text))
-    return [need / sum(needs) for need in needs]
+        yield Block("table", rows=cells)

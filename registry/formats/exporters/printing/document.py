@@ -9,9 +9,10 @@ from registry.design.record.characters import reveal_hidden
 from registry.design.record.documents import hash_content
 
 from ..base import CannotExport
-from ..markdown import Cover, Material
+from ..markdown import Cover, Material, SignatureRow
 from . import pictures
 from .blocks import Block, build_heading, build_pairs, build_paragraph, build_table, to_cell
+from .layout import lay_out
 
 MAX_LINES = 20_000
 
@@ -55,7 +56,7 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
         facts=facts,
         header=f"Version {cover.version} · {cover.status}",
         footer=f"Content hash {hash_content(record)}",
-        blocks=blocks,
+        blocks=lay_out(blocks),
     )
 
 
@@ -68,10 +69,17 @@ def _write_approval(cover: Cover) -> Iterator[Block]:
     yield build_heading(1, "History and approval")
     history = [(row.version, _format_date(row.date), row.author, row.changes) for row in cover.history]
     yield from _write_texts(("Version", "Date", "Author", "Changes"), history)
-    signatures = [(row.role, row.name, _format_date(row.date), row.meaning) for row in cover.signatures if row.name]
-    yield from _write_texts(("Role", "Signed by", "Date", "Meaning"), signatures)
-    if not signatures:
+    yield from _write_signatures(cover.signatures)
+    if not any(row.name for row in cover.signatures):
         yield build_paragraph("No one has signed this version.")
+    if cover.full_approval:
+        yield build_paragraph(cover.full_approval.caption, is_caption=True)
+        yield from _write_signatures(cover.full_approval.signatures)
+
+
+def _write_signatures(signatures: Iterable[SignatureRow]) -> Iterator[Block]:
+    rows = [(row.role, row.name, _format_date(row.date), row.meaning) for row in signatures if row.name]
+    return _write_texts(("Role", "Signed by", "Date", "Meaning"), rows)
 
 
 def _write_texts(head: Iterable[str], rows: Iterable[Iterable[str | None]]) -> Iterator[Block]:

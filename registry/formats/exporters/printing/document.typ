@@ -49,7 +49,9 @@
 
 #let print(part) = if part.kind == "heading" {
   set text(dir: rtl) if part.text.contains(starts-at-right)
-  heading(level: part.level, breaking(50, text(part.text)))
+  let remark = if part.legend != "" { text(10.5pt, quiet, weight: "regular", " " + part.legend) }
+  show heading: set block(sticky: false, above: 1em) if remark != none
+  heading(level: part.level, breaking(50, text(part.text)) + remark)
 } else if part.kind == "code" {
   // Lines of up to 130 characters fit, so that drawings made of characters keep their shape.
   let longest = calc.max(..part.text.split("\n").map(line => line.clusters().len()))
@@ -68,10 +70,10 @@
   block(breakable: part.rows.len() > 12 or part.rows.any(row => repr(row).len() > 1500), pairs(part))
 } else if part.kind == "table" {
   let (head, ..body) = part.rows.map(row => row.map(runs))
-  set text(if head.len() > 7 { 7.5pt } else { 8.5pt })
+  set text(part.font_pt * 1pt)
   set table(fill: (_, row) => if row == 0 { wash })
   show: block.with(breakable: body.len() > 6 or part.rows.any(row => repr(row).len() > 1500))
-  breaking(calc.max(10, calc.min(28, calc.quo(90, head.len()))), table(columns: columns(part), table.header(..head.map(strong)), ..body.flatten()))
+  breaking(25, table(columns: columns(part), table.header(..head.map(strong)), ..body.flatten()))
 } else {
   let cell = part.rows.first().first()
   directed(cell, breaking(60, par(styled-runs(cell))))
@@ -88,17 +90,18 @@
 #pagebreak()
 #show outline.entry.where(level: 1): set block(above: 0.9em)
 #outline(depth: if content.blocks.filter(part => part.kind == "heading" and part.level <= 3).len() > 48 { 2 } else { 3 })
-#pagebreak()
 
-// The heading of a diagram in landscape goes onto its page.
-#let is-landscape(index) = index < content.blocks.len() and content.blocks.at(index).is_landscape
-#for (index, part) in content.blocks.enumerate() {
-  let previous = content.blocks.at(index - 1)
-  if part.is_landscape {
-    page(flipped: true, { if index > 0 and previous.kind == "heading" { print(previous) }; print(part) })
-  } else if part.keeps_with_next and part.kind != "heading" {
-    block(sticky: true, breakable: false, width: 100%, print(part))
-  } else if part.kind != "heading" or not is-landscape(index + 1) {
+#let print-all(parts) = for part in parts {
+  if part.keeps_with_next and part.kind != "heading" {
+    block(sticky: true, breakable: part.kind == "table", width: 100%, print(part))
+  } else {
     print(part)
+  }
+}
+#let first = 0
+#for (next, part) in content.blocks.enumerate(start: 1) {
+  if next == content.blocks.len() or content.blocks.at(next).is_landscape != part.is_landscape {
+    page(flipped: part.is_landscape, print-all(content.blocks.slice(first, next)))
+    first = next
   }
 }

@@ -12,7 +12,7 @@ from registry.formats.html_tables import list_rows, read_number
 
 from ..note_html import MERMAID_CLASS, render_note
 from . import pictures
-from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, compute_widths, join_runs, trim_runs
+from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, join_runs, trim_runs
 
 HEADINGS = ("h1", "h2", "h3", "h4", "h5", "h6")
 CONTAINERS = ("p", "div", "blockquote", "details", "summary", "dl", "dt", "dd", "hr")
@@ -112,4 +112,4 @@ def _write_table(table: Tag) -> Iterator[Block]:
     if caption := table.find("caption"):
         yield build_paragraph(caption.get_text(), is_caption=True)
     if rows := [[trim_runs(_collect_runs(cell)) if cell else [] for cell in row] for row in list_rows(table)]:
-        yield Block("table", rows=rows, widths=compute_widths(rows))
+        yield Block("table", rows=rows)

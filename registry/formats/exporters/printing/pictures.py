@@ -17,13 +17,14 @@ from registry.design.record.characters import reveal_hidden
 
 from ..html_page import CSS
 from ..svg_text import list_truncated_labels
-from .blocks import Block, build_code, build_paragraph
+from .blocks import LANDSCAPE_MM, PORTRAIT_MM, Block, build_code, build_paragraph
 from .typesetting import TypesettingError, compile_source
 
-PORTRAIT_MM, LANDSCAPE_MM = (178, 225), (265, 150)
 MM_PER_PIXEL = 25.4 / 96
 MIN_PORTRAIT_SCALE = 0.75
 """A diagram that would be smaller than this gets a page in landscape, if it is larger there."""
+MIN_FLAT_SCALE = 0.55
+"""The same for a diagram that would fill less than half of that page."""
 MAX_PIXELS = 2_200
 MAX_DRAWING_SECONDS, MAX_DRAWING_BYTES = 20, 1 << 30
 FONT = "text{font-family:'Libertinus Serif' !important}"
@@ -109,7 +110,8 @@ def _build_diagram(svg: str, description: str) -> Block:
     assert view_box is not None
     width, height = (max(float(pixels), 1) * MM_PER_PIXEL for pixels in view_box.groups())
     portrait, landscape = _fit(width, height, PORTRAIT_MM), _fit(width, height, LANDSCAPE_MM)
-    is_landscape = portrait[0] < MIN_PORTRAIT_SCALE * width and landscape[0] > 1.15 * portrait[0]
+    min_scale = MIN_FLAT_SCALE if landscape[1] < LANDSCAPE_MM[1] / 2 else MIN_PORTRAIT_SCALE
+    is_landscape = portrait[0] < min_scale * width and landscape[0] > 1.15 * portrait[0]
     size = landscape if is_landscape else portrait
     return Block("picture", description, picture=svg.encode(), size=size, is_landscape=is_landscape)
 

@@ -15,20 +15,19 @@ from docx.opc.constants import RELATIONSHIP_TYPE
 from docx.oxml import OxmlElement
 from docx.oxml.ns import qn
 from docx.section import Section
-from docx.shared import Emu, Mm, Pt
+from docx.shared import Mm, Pt
 from docx.text.paragraph import Paragraph
 
 from registry.design.record import DesignRecord
 from registry.formats.zip_files import write_zip
 
 from ..markdown import Cover
-from .blocks import Block, Cell
+from .blocks import LANDSCAPE_MM, PORTRAIT_MM, Block, Cell
 from .document import Document, build_document
 from .pictures import render_png
 from .typesetting import TypesettingError
 from .word_direction import set_directions
 
-TEXT_WIDTH = Mm(178)
 CODE_STYLE = "macro"
 CONTENTS_DEPTH = 2
 RULE_COLOR = "DFE2E6"
@@ -41,13 +40,11 @@ def write_word(record: DesignRecord, cover: Cover) -> bytes:
     document = _create_document(content, cover)
     _add_cover(document, content)
     _add_contents(document, content.blocks)
-    following_blocks = [*content.blocks[1:], None]
-    was_landscape = False
-    for number, (block, following) in enumerate(zip(content.blocks, following_blocks, strict=False)):
-        is_landscape = block.is_landscape or (block.kind == "heading" and bool(following and following.is_landscape))
-        if is_landscape != was_landscape:
-            _set_page(document.add_section(), is_landscape=is_landscape)
-        was_landscape = is_landscape
+    was_landscape = None
+    for number, block in enumerate(content.blocks):
+        if block.is_landscape != was_landscape:
+            _set_page(document.add_section(), is_landscape=block.is_landscape)
+        was_landscape = block.is_landscape
         _add_block(document, block, number)
     set_directions(document)
     buffer = io.BytesIO()
@@ -113,13 +110,16 @@ def _add_contents(document: WordDocument, blocks: list[Block]) -> None:
             _wrap_in_link(entry.add_run(_to_xml_text(block.text))._r, link)
             entries.append(entry)
     entries[-1].add_run()._r.append(end)
-    _set_page(document.add_section(), is_landscape=False)
 
 
 def _add_block(document: WordDocument, block: Block, number: int) -> None:
     match block.kind:
         case "heading":
             heading = document.add_heading(_to_xml_text(block.text), block.level)
+            if block.legend:
+                remark = heading.add_run(f" {block.legend}")
+                remark.bold, remark.font.size = False, Pt(10)
+                heading.paragraph_format.space_before, heading.paragraph_format.keep_with_next = Pt(10), False
             heading._p.append(_build_element("bookmarkStart", id=str(number), name=f"_Toc{number}"))
             heading._p.append(_build_element("bookmarkEnd", id=str(number)))
         case "code":
@@ -164,8 +164,9 @@ def _add_table(document: WordDocument, block: Block) -> None:
     margins = _build_element("tblCellMar")  # Word's own are so wide that they break the words of many columns
     margins.extend(_build_element(side, w="50", type="dxa") for side in ("left", "right"))
     table._tbl.tblPr.find(qn("w:tblLayout")).addnext(margins)
+    width_mm, _ = LANDSCAPE_MM if block.is_landscape else PORTRAIT_MM
     for column, share in zip(table.columns, block.widths, strict=True):
-        column.width = Emu(round(TEXT_WIDTH * share))
+        column.width = Mm(width_mm * share)
     for number, cells in enumerate(block.rows):
         row = table.add_row()
         is_head = block.kind == "table" and number == 0
@@ -176,7 +177,7 @@ def _add_table(document: WordDocument, block: Block) -> None:
             paragraph.paragraph_format.space_before = paragraph.paragraph_format.space_after = Pt(1.5)
             paragraph.paragraph_format.line_spacing = 1
             styled_runs = [run._replace(is_bold=True) for run in runs] if is_head else runs
-            _add_runs(paragraph, styled_runs, size=Pt(7 if len(cells) > 7 else 8.5))
+            _add_runs(paragraph, styled_runs, size=Pt(block.font_pt))
             if is_head or block.keeps_with_next:
                 paragraph.paragraph_format.keep_with_next = True
             if is_head:

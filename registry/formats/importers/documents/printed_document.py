@@ -63,7 +63,7 @@ CATALOG_COLUMNS = {
 """The page shows their names, and the record has their slugs."""
 ALERT_COLUMNS = ("Alert", "Severity", "Meant for")
 _FOOTER = re.compile(r"Content hash [0-9a-f]{64} · Page\b")
-_CHAPTER = re.compile(rf"## \d (?:{'|'.join(PLACES)})")
+_CHAPTER = re.compile(rf"## \d (?:{'|'.join(PLACES)})(?: \(nothing stated\))?")
 _ITALIC = re.compile(r"\*[^*].*\*")
 
 

@@ -57,9 +57,8 @@ def test_struck_text_is_marked_wherever_it_stands(name):
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_an_empty_chapter_keeps_its_number_and_has_no_blocks(name):
     text = extract_text(name, export(name, {"overview": {"purpose": "To pay."}}))
-    assert [title for title in ("Parties", "4 Events\nNothing stated", "Topics") if title in text] == [
-        "4 Events\nNothing stated"
-    ]
+    assert "\n4 Events (nothing stated)\n5 Data" in text
+    assert [title for title in ("Parties", "Topics") if title in text] == []
 
 
 @pytest.mark.programs
