@@ -20,12 +20,14 @@ from console.forms.common import get_form_status
 from console.integration import subject
 from console.requests import PageRequest
 from console.set_up import snippets
+from console.set_up.subscriptions import list_subscriptions
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS, HTTP, Contract
 from registry.models import Environment, InstanceReport, Integration, Release, System
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
+from registry.models.monitoring.messages import load_consumption
 from registry.services.accounts import tokens
 from registry.services.traffic import load_traffic
 
@@ -41,6 +43,11 @@ class ConnectForm(forms.Form):
         consumers = [party.system for party in record.parties if party.role == "consumer"]
         self.contracts = [contract for contract in record.contracts if contract.protocol in CALL_PROTOCOLS]
         self.contract = min(self.contracts, key=lambda own: own.name != request.GET.get("contract"), default=Contract())
+        self.subscriptions = list_subscriptions(record)
+        self.subscription = None
+        if self.subscriptions and (request.GET.get("group") or not self.contracts):
+            self.subscription = min(self.subscriptions, key=lambda own: own.group != request.GET.get("group"))
+            self.contract = Contract(consumer=self.subscription.system)
         served = Release.objects.filter(integration=integration).values("environment")
         environments = Environment.objects.annotate(is_served=Q(pk__in=served))
         # A client can only call in an environment in which the provider has an address.
@@ -92,10 +99,14 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
         )
     contract = form.contract
     environment = form.cleaned_data["environment"] if secret else form.initial["environment"]
-    context |= {"contract": contract, "environment": environment}
+    context |= {"contract": contract, "subscription": form.subscription, "environment": environment}
     if environment:
         context["served_contracts"] = [own.name for own in record.contracts]
         context |= _load_reports(integration, record, environment, contract)
+        if form.subscription:
+            consumption = load_consumption([integration.pk], environment, timezone.now())[integration.pk]
+            own_rows = [row for row in consumption if row.group in (form.subscription.group, "")]
+            context["has_messages"] = any(row.topic in form.subscription.topics for row in own_rows)
     if is_poll:
         return render(request, "console/set_up/first_report.html", context)
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
@@ -103,11 +114,17 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     if contract.protocol in HTTP:
         endpoint = environment and contract.find_endpoint(environment.slug)
         provider_url = (endpoint or "paste the URL of the provider here").rstrip("/")
+    if form.subscription:
+        steps_by_language = snippets.list_consumer_steps(slug, form.subscription, url)
+    else:
+        steps_by_language = snippets.list_steps(slug, contract, url)
     context |= {
         "contracts": form.contracts,
+        "subscriptions": form.subscriptions,
+        "has_choice": len(form.contracts) + len(form.subscriptions) > 1,
         "form": form if permissions.may_issue_tokens(by) else None,
         "variables": snippets.build_variables(slug, url, secret or "paste the token here", provider_url),
-        "steps_by_language": snippets.list_steps(slug, contract, url),
+        "steps_by_language": steps_by_language,
     }
     return render(request, "console/set_up/connect.html", context, status=get_form_status(form))
 

@@ -1,11 +1,15 @@
-"""The lines that connect a service in the mode `signed`, for a contract's protocol."""
+"""The lines that connect a service in the mode `signed`, for a contract's protocol or a consumer group."""
 
+import json
 import shlex
+from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 
 from django.template.loader import render_to_string
 
 from console.set_up import sdk_downloads
+from console.set_up.subscriptions import Subscription
 from registry.design.record.contracts import HTTP, Contract
 from registry.support import sdk_packages
 
@@ -32,10 +36,7 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
     version = sdk_packages.list_packages()["java"].version
     context = {"slug": slug, "contract": contract.name, "is_grpc": is_grpc, "is_http": is_http, "version": version}
     commands = _build_install_commands(url, is_grpc=is_grpc)
-
-    def render(name: str, advice: str) -> Step:
-        return Step(name, advice, render_to_string(f"console/set_up/snippets/{name}.txt", context).strip())
-
+    render = partial(_render_step, context)
     steps = {
         "Python": [
             Step("python-install", "Install the SDK.", commands["python"]),
@@ -59,6 +60,37 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
         steps["Python"].append(render("python-clients", "With another client, use one of these instead."))
         steps["Node.js"].append(render("node-clients", "With axios 1.12 or later, use one of these instead."))
     return steps
+
+
+def list_consumer_steps(slug: str, subscription: Subscription, url: str) -> dict[str, list[Step]]:
+    """Names are free text, so the templates get them as JSON, which is a literal in each language."""
+    topics = json.dumps(subscription.topics, ensure_ascii=False)
+    context = {
+        "slug": slug,
+        "group": json.dumps(subscription.group, ensure_ascii=False),
+        "topics": topics,
+        "topic_literals": topics[1:-1],
+        "is_ordered": subscription.is_ordered,
+        "version": sdk_packages.list_packages()["java"].version,
+    }
+    render = partial(_render_step, context)
+    steps = list_steps(slug, Contract(), url)
+    steps["Python"][1:] = [
+        render("django-table", "In Django, run manage.py makemigrations --empty for your app. Add this to the file."),
+        render("django-consumer", "Save this as consume.py beside manage.py, and put your work into apply."),
+        render("django-rabbitmq", "For RabbitMQ, add this. Your queues and dead-letter queues must exist."),
+        render("django-redis", "For Redis Streams, add this instead. With another broker, call process likewise."),
+        render("django-run", "Set the variable BROKER_URL, and start the consumer."),
+        render(
+            "django-forget",
+            "Run this daily to delete old IDs. If the group reads other records too, first add their consumers.",
+        ),
+    ]
+    return steps
+
+
+def _render_step(context: Mapping[str, object], name: str, advice: str) -> Step:
+    return Step(name, advice, render_to_string(f"console/set_up/snippets/{name}.txt", context).strip())
 
 
 def _build_install_commands(url: str, *, is_grpc: bool) -> dict[str, str]:

@@ -167,7 +167,7 @@ LONG_GROUPS = {
         "tests/registry/test_demo.py::test_running_services_continue",
     ),
     "sdks": (
-        "tests/sdk/consumers/test_brokers.py::*rabbitmq",
+        "tests/sdk/consumers/*::*rabbitmq",
         "tests/sdk/test_counted_calls.py",
         "tests/sdk/test_error_scenarios.py",
         "tests/sdk/test_installing.py",

@@ -1,0 +1,30 @@
+"""What each consumer group of a record reads."""
+
+from dataclasses import dataclass, field
+
+from registry.design.record import DesignRecord
+from registry.design.record.message_retries import find_readers, holds_dead_letters
+
+
+@dataclass(slots=True)
+class Subscription:
+    group: str
+    system: str | None = None
+    topics: list[str] = field(default_factory=list)
+    is_ordered: bool = False
+
+
+def list_subscriptions(record: DesignRecord) -> list[Subscription]:
+    """If a topic names no group, each reading system is one."""
+    ordered_topics = {ordering.topic for ordering in record.ordering if ordering.guarantee == "strict"}
+    by_group: dict[str, Subscription] = {}
+    for topic in record.topics:
+        if not topic.name or holds_dead_letters(record, topic):
+            continue
+        readers = sorted(find_readers(record, topic))
+        for group in topic.consumer_groups or readers or ["my-service"]:
+            system = min(readers, key=lambda reader: reader not in group, default=None)
+            subscription = by_group.setdefault(group, Subscription(group, system))
+            subscription.topics.append(topic.name)
+            subscription.is_ordered |= topic.name in ordered_topics
+    return list(by_group.values())
