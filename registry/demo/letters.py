@@ -57,7 +57,7 @@ def _generate_for_cause(
         }
         message = cause["message"].format(**placeholders, total=event["data"]["totalCents"])
         yield DemoLetter(
-            failed_at, _build_fields(event, cause, rng) | build_failure_headers(config, cause["error"], message)
+            failed_at, _build_fields(event, cause, rng) | _build_failure_headers(config, cause["error"], message)
         )
 
 
@@ -104,12 +104,14 @@ def _build_fields(event: Mapping[str, Any], cause: Mapping[str, Any], rng: rando
     }
 
 
-def build_failure_headers(config: Mapping[str, Any], error: str, message: str) -> Fields:
-    """Return the headers that a consumer with SmallRye adds to a message that it could not process."""
+def _build_failure_headers(config: Mapping[str, Any], error: str, message: str) -> Fields:
+    """Return the headers that the SDK gives a dead letter."""
     return {
-        "dead-letter-reason": message,
-        "dead-letter-exception-class-name": error,
-        "dead-letter-topic": config["topic"],
+        "x-registry-error-message": message,
+        "x-registry-error-class": error,
+        "x-registry-topic": config["topic"],
+        "x-registry-group": config["group"],
+        "x-registry-tries": "3",
     }
 
 

@@ -17,8 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import redis
-from integration_registry import Integration, Registry
-from integration_registry.events import process_once, schema
+from integration_registry import Integration, Outcome, Registry, schema
 
 from registry.demo import letters
 from server.demo.page import Behavior, Handler, Server, SharedBehavior
@@ -31,6 +30,7 @@ INTEGRATION = "orders-to-loyalty"
 ORDER_EVERY_S = 4
 CONSUMER_NAME = "loyalty-1"
 REPORT_EVERY_S = 10
+LABELS = {"done": "booked", "duplicate": "known already", "dead_letter": "dead"}
 Entry = dict[bytes, bytes]
 
 
@@ -43,7 +43,7 @@ class UnreadableEvent(Exception):
 
     def __init__(self, error: str, message: str) -> None:
         super().__init__(message)
-        self.error, self.message = error, message
+        self.error = error
 
 
 class Loyalty:
@@ -52,6 +52,7 @@ class Loyalty:
     def __init__(self, streams: redis.Redis, folder: Path, behavior: Behavior, integration: Integration) -> None:
         self.streams, self.behavior, self.config = streams, behavior, letters.load_config()
         self.integration = integration
+        self.consumer = integration.consumer(self.config["group"], [self.config["topic"]])
         self.points = sqlite3.connect(folder / "loyalty.db")
         self.points.execute(schema())
         self.points.execute("CREATE TABLE IF NOT EXISTS points (customer text, points integer)")
@@ -89,23 +90,36 @@ class Loyalty:
                 return
 
     def handle(self, position: bytes, entry: Entry) -> None:
-        topic, group = self.config["topic"], self.config["group"]
-        try:
-            event = self.read(entry)
-            outcome = process_once(
-                self.points, event["id"], group, lambda cursor: book(cursor, event["data"]), source=event.get("source")
-            )
-            self.behavior.count("booked" if outcome == "done" else "known already")
-            self.streams.xack(topic, group, position)
-            self.integration.resolved(entry.get(b"x-registry-attempt"))
-        except UnreadableEvent as error:
-            self.behavior.count("dead")
-            print(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {error.message}")
-            dead_letter: Any = {**entry, **letters.build_failure_headers(self.config, error.error, error.message)}
-            with self.streams.pipeline(transaction=True) as pipeline:
-                pipeline.xadd(self.config["place"], dead_letter)
-                pipeline.xack(topic, group, position)
-                pipeline.execute()
+        outcome = self.process(entry)
+        self.behavior.count(LABELS[outcome.action])
+        with self.streams.pipeline(transaction=True) as pipeline:
+            if outcome.action == "dead_letter":
+                print(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {outcome.error}")
+                pipeline.xadd(outcome.dead_letter or self.config["place"], build_dead_letter(entry, outcome))
+            else:
+                self.integration.resolved(entry.get(b"x-registry-attempt"))
+            pipeline.xack(self.config["topic"], self.config["group"], position)
+            pipeline.execute()
+
+    def process(self, entry: Entry) -> Outcome:
+        """Retry in place, so that the events stay in order."""
+        try_number = 1
+        while True:
+            try:
+                outcome = self.consumer.handle(
+                    self.points,
+                    self.config["topic"],
+                    entry.get(b"message-id"),
+                    lambda points: book(points, self.read(entry)["data"]),
+                    try_number=try_number,
+                )
+            except (UnreadableEvent, ValueError, KeyError) as error:
+                # No tries are signed, so the service decides.
+                return Outcome("dead_letter", headers={"x-registry-error-message": str(error)}, error=error)
+            if outcome.action != "retry":
+                return outcome
+            time.sleep(outcome.delay_s)
+            try_number += 1
 
     def read(self, entry: Entry) -> dict[str, Any]:
         try:
@@ -133,9 +147,18 @@ class Loyalty:
                 raise
 
 
-def book(cursor: Any, data: dict[str, Any]) -> None:
+def build_dead_letter(entry: Entry, outcome: Outcome) -> dict[Any, Any]:
+    """The made-up service is written in Java. Python's class and stack would split the causes that the demo loads."""
+    headers = dict(outcome.headers)
+    if isinstance(outcome.error, UnreadableEvent):
+        headers["x-registry-error-class"] = outcome.error.error
+        headers.pop("x-registry-error-stack", None)
+    return entry | {name.encode(): text.encode() for name, text in headers.items()}
+
+
+def book(points: sqlite3.Connection, data: dict[str, Any]) -> None:
     """Book one point per euro, rounded down."""
-    cursor.execute("INSERT INTO points VALUES (?, ?)", (data["customerId"], data["totalCents"] // 100))
+    points.execute("INSERT INTO points VALUES (?, ?)", (data["customerId"], data["totalCents"] // 100))
 
 
 def deliver_orders(streams: redis.Redis, every_s: float = ORDER_EVERY_S) -> None:

@@ -251,6 +251,7 @@ document:
       producer: order-service
       consumer_groups: [loyalty-service.points]
       dead_letter: orders.delivered.dead
+      retry: {max_retries: 2, strategy: explicit, delays_ms: [100, 200]}
     - name: orders.delivered.dead
       kind: topic
       broker: streams-main

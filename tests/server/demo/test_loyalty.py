@@ -40,6 +40,7 @@ MAX_SECONDS = 90
 @pytest.fixture
 def integration(transactional_db: None, catalog: landscape.Catalog, ann: Person) -> Integration:
     document = redriving.build_document(DEMO_CONFIG["topic"])
+    document["topics"][0]["retry"] = {"max_retries": 2}
     return integrations.create(name="Orders to loyalty", slug=INTEGRATION, document=document, by=ann)
 
 
@@ -112,6 +113,7 @@ def test_failed_event_is_redriven_after_a_fix_and_reported_resolved(
         assert collecting.collect(source.pk) >= 1
         letter = DeadLetter.objects.get(wire_id=belgian["message-id"])
         assert letter.error_class == "nl.groenmarkt.loyalty.UnknownTenantException"
+        assert (letter.attempts, letter.consumer) == (3, group)
         httpx.post(f"{page}/behave", data={"as": "well"})
         job = redriving.start_redrive(source, letter, by=oncall)
         wait_until(lambda: sending.advance(job.pk), "nothing was sent")
