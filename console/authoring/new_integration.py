@@ -35,7 +35,12 @@ MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
 MAX_SUGGESTIONS = 500
 """The most systems and teams that are suggested while typing. The others are found by their name too."""
-COMMON_KINDS = ("rest", "grpc", "events", "webhooks", "files", "complete")
+COMMON_KINDS = ("rest", "grpc", "events", "webhooks", "files", "two-way", "complete")
+WRITERS = [
+    ("", "Choose…"),
+    ("consumer", "The consumer uploads it"),
+    ("provider", "The provider; the consumer fetches it"),
+]
 CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
 
 
@@ -46,8 +51,12 @@ def _build_text_field(label: str, help_text: str = "", **attrs: str) -> forms.Ch
 class NewIntegrationForm(forms.Form):
     """Who calls whom, and how. The service decides what is required, because that depends on the kind."""
 
-    consumer = _build_text_field("Consumer", "Calls, or reads events.", list="systems", placeholder="e.g. Web shop")
-    provider = _build_text_field("Provider", "Answers, or publishes.", list="systems", placeholder="e.g. Payments")
+    consumer = _build_text_field(
+        "Consumer", "Calls, reads events, or connects to the folder.", list="systems", placeholder="e.g. Web shop"
+    )
+    provider = _build_text_field(
+        "Provider", "Answers, publishes, or has the folder.", list="systems", placeholder="e.g. Payments"
+    )
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
@@ -57,6 +66,9 @@ class NewIntegrationForm(forms.Form):
     )
     is_external = forms.BooleanField(label="Another company runs the provider", required=False)
     start = _build_text_field("Kind")
+    written_by = forms.ChoiceField(label="Who writes the file?", choices=WRITERS, required=False)
+    protocol_name = _build_text_field("Protocol", placeholder="e.g. HL7 v2 over MLLP")
+    through = _build_text_field("Gateway or middleware", list="systems", placeholder="If there is one")
     address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False, help_text="Needed before the review.")
@@ -97,8 +109,11 @@ def new(request: PageRequest) -> HttpResponse:
         if form.is_valid():
             return _create(request, form.cleaned_data)
     except Invalid as error:
-        # The address is all that was typed of a contract.
-        form.field_names |= {problem.path: "address" for problem in error.problems if "contracts" in problem.path}
+        for problem in error.problems:
+            if "contracts" in problem.path:
+                form.field_names[problem.path] = (
+                    "protocol_name" if problem.path.endswith("protocol_name") else "address"
+                )
         add_form_errors(form, error)
     return _render_page(request, form)
 
@@ -153,6 +168,8 @@ def _create_from_template(
         provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
         known=known,
         contract_name=answers["contract"],
+        details=skeletons.ContractDetails(answers["written_by"], answers["protocol_name"]),
+        through=answers["through"] if answers["start"] in ("files", "two-way") else "",
         by=by,
     )
 

@@ -26,7 +26,10 @@ def list_choices(control: Node) -> list[tuple[str, str]]:
     header = contract.idempotency_header or USUAL_HEADER
     is_call = contract.protocol in CALL_PROTOCOLS
     answers = [NO, BY_NATURE if is_call else "yes"]
-    if is_call or (contract.protocol and control.parent["idempotency_header"].spec.applies_to(contract.protocol)):
+    if is_call or (
+        contract.protocol not in (None, "other")
+        and control.parent["idempotency_header"].spec.applies_to(contract.protocol)
+    ):
         answers.append(WITH_HEADER + header)
     return [(answer, capfirst(answer)) for answer in dict.fromkeys([*answers, read_answer(contract)]) if answer]
 

@@ -116,3 +116,8 @@ def schedule_words(text: str) -> str:
 def next_times(text: str) -> list[datetime]:
     """Return the next three times of a schedule in UTC."""
     return schedules.read(text).list_times_after(timezone.now())
+
+
+@register.filter
+def has_middleware(record: DesignRecord) -> bool:
+    return any(contract.through for contract in record.contracts)

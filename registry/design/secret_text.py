@@ -21,6 +21,12 @@ SECRET = re.compile(
     r"[?&;](?i:password|passwd|pwd|(?:client_?)?secret|api[_-]?key|access_token|accountkey|sharedaccesskey)="
     r"(?=[^\s&;\"']{0,99}(?:\d|[a-z][A-Z]))[^\s&;\"'<{$*][^\s&;\"']{5,}"
 )
+ADDRESS_SECRET = re.compile(
+    r"(?i:(?:password|passwd|pwd|secret|token|api[_-]?key|\bsig)\s*=\s*[^\s&;<{$*\[]|"
+    # Oracle's user/password@host, and user:password@host without a scheme.
+    r"(?:^|:)(?!mailto:|sips?:|xmpp:)[\w.-]+[/:][^\s/:@<{$*\[][^\s:@]*@)"
+)
+"""In a field that holds only an address, even a password of plain letters is no prose."""
 FURTHER_KEY = re.compile(
     r"\b(?:reg_[0-9a-z]{8}_|github_pat_|glpat-|whsec_|rk_live_|sk-(?:proj|ant)-|AIza)[\w+/=-]{20,}", re.ASCII
 )

@@ -15,7 +15,7 @@ class Topology(Part):
     provider_service: Line | None = optional_field("PaymentService")
     """The provider's service that responds or publishes."""
     gateway: Line | None = optional_field("Edge gateway")
-    """The API gateway or load balancer that calls pass through."""
+    """A gateway's name on the diagram. For a system of the catalog, use the contract's Gateway or middleware."""
     queue: Line | None = optional_field("orders.events")
     """The queue between the two sides, if the record lists no topics."""
     dead_letter_queue: Line | None = optional_field("orders.events.dlq")
@@ -26,3 +26,8 @@ class Topology(Part):
     """The provider's database."""
     worker: Line | None = optional_field("PaymentEventWorker")
     """The provider's process that publishes or processes events."""
+
+    @property
+    def gateway_slug(self) -> str:
+        """What a system with the gateway's name is usually called in the catalog."""
+        return "-".join((self.gateway or "").lower().split())

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Literal, get_args, get_origin
 
+from ..flows import has_opposite_contracts
 from ..record import DesignRecord, labels
 from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
@@ -155,10 +156,12 @@ def _needs_tracing(scope: Scope[Part]) -> bool:
 
 
 def _uses_broker(scope: Scope[Part]) -> bool:
-    """integrations that use more than a WebSocket or webhooks"""
+    """integrations that use more than a WebSocket, webhooks or two opposite contracts"""
     record = scope.record
     if record.topics or any(event.topic or not event.webhook for event in record.events):
         return True
+    if record.overview.type == "bidirectional" and has_opposite_contracts(record):
+        return False
     protocols = {contract.protocol for contract in record.contracts}
     has_webhooks = any(operation.webhook for contract in record.contracts for operation in contract.operations)
     return "amqp" in protocols or (protocols != {"websocket"} and not has_webhooks and not record.events)

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from functools import cache
 
+from ..flows import has_opposite_contracts
 from ..record import DesignRecord, pointers
 from ..record.base import Part
 from ..record.contracts import BaseUrl, Contract
@@ -88,11 +89,32 @@ def check_contract_role_differs(scope: Scope[Contract]) -> RuleResults:
         system = getattr(scope.part, role)
         roles = {party.role for party in scope.record.parties if party.system == system and party.role}
         if system is not None and roles and role not in roles:
-            yield (
-                role,
-                f"{system} is the {next(iter(roles))} among the parties.",
-                "Swap the sides, or correct the role.",
-            )
+            message = f"{system} is the {next(iter(roles))} among the parties."
+            if has_opposite_contracts(scope.record):
+                repair = set_value("Make it bidirectional", "/overview.type", "bidirectional")
+                yield role, message, "The contracts go both ways, so choose the type Bidirectional.", repair
+            else:
+                yield role, message, "Swap the sides, or correct the role."
+
+
+@rule("middleware-only-in-text", Severity.HINT, "Middleware that is only named in text", on=Contract)
+def check_middleware_only_in_text(scope: Scope[Contract]) -> RuleResults:
+    """The map and the outage pages follow a contract's gateway or middleware. A name on the diagram is only text.
+
+    Example: the gateway is called Edge Gateway, as a system of the catalog is. Better: the contract names that system.
+
+    Name the system in each contract whose traffic passes through it.
+    """
+    contract, slug = scope.part, scope.record.topology.gateway_slug
+    is_other_system = scope.catalog and slug in scope.catalog.systems - {contract.consumer, contract.provider}
+    if is_other_system and not contract.through:
+        message = f"The diagram has the gateway {scope.record.topology.gateway}, but the map doesn't."
+        yield (
+            "through",
+            message,
+            "Name it here if this contract passes through it.",
+            set_value(f"Name {slug}", "through", slug),
+        )
 
 
 @rule("party-unused", Severity.HINT, "Unused party", on=Party)
@@ -106,7 +128,9 @@ def check_party_unused(scope: Scope[Party]) -> RuleResults:
     """
     record = scope.record
     name = scope.part.system
-    used_systems = {system for contract in record.contracts for system in (contract.consumer, contract.provider)}
+    used_systems = {
+        system for contract in record.contracts for system in (contract.consumer, contract.through, contract.provider)
+    }
     used_systems |= {system for event in record.events for system in (event.published_by, *event.consumed_by)}
     if not used_systems and not any(topic.consumer_groups for topic in record.topics):
         # The readers are still a blank of the template.
@@ -173,7 +197,7 @@ def check_parties_one_team(scope: Scope[DesignRecord]) -> RuleResults:
 
 @merged_rule(
     "A name that is not in the catalog",
-    on=(Party, BaseUrl, EnvironmentPolicy, Sampling),
+    on=(Party, Contract, BaseUrl, EnvironmentPolicy, Sampling),
     errors="system-unknown team-unknown environment-unknown",
 )
 def check_name_unknown(scope: Scope[Part]) -> MergedResults:
@@ -188,10 +212,11 @@ def check_name_unknown(scope: Scope[Part]) -> MergedResults:
     if catalog is None or (isinstance(scope.part, Sampling) and scope.part.environment in ENVIRONMENTS):
         return
     for field, names in (("system", catalog.systems), ("team", catalog.teams), ("environment", catalog.environments)):
-        name = getattr(scope.part, field, None)
+        path = "through" if field == "system" and isinstance(scope.part, Contract) else field
+        name = getattr(scope.part, path, None)
         if name is not None and name not in names:
             fix = f"Correct the name. An administrator can add the {field} under {CATALOG_PAGES[field]}."
-            yield f"{field}-unknown", field, f"{name} is not in the catalog.", fix
+            yield f"{field}-unknown", path, f"{name} is not in the catalog.", fix
 
 
 @rule("event-consumer-unknown", Severity.WARNING, "Unknown consumer of an event", on=Event)

@@ -12,6 +12,17 @@ from ..writing.new_items import name_contract
 
 
 @dataclass(frozen=True, slots=True)
+class ContractDetails:
+    """What only some kinds ask for. The others ignore it."""
+
+    written_by: str = ""
+    protocol_name: str = ""
+
+
+NO_DETAILS = ContractDetails()
+
+
+@dataclass(frozen=True, slots=True)
 class Template:
     name: str
     title: str
@@ -21,7 +32,13 @@ class Template:
     """One for each contract."""
 
     def build_document(
-        self, slug: str, *, parties: Sequence[Mapping[str, str]] = (), environment: str = "", address: str = ""
+        self,
+        slug: str,
+        *,
+        parties: Sequence[Mapping[str, str]] = (),
+        environment: str = "",
+        address: str = "",
+        details: ContractDetails = NO_DETAILS,
     ) -> dict[str, Any]:
         """Return the record for an integration with this slug, and the provider's address in one environment."""
         parties = parties or ({"role": "consumer"}, {"role": "provider"})
@@ -29,8 +46,15 @@ class Template:
         contracts: list[dict[str, Any]] = []
         for protocol in self.protocols:
             contracts.append({"name": name_contract(slug, protocol), "protocol": protocol, **sides})
-        if address and self.protocols == ("file",):
-            contracts[0]["definition"] = {"location": address}
+        if self.name == "two-way":
+            outward, back = contracts
+            outward.update(name=name_contract(slug, "out"), address=address)
+            back.update(
+                name=name_contract(slug, "back"), consumer=sides.get("provider"), provider=sides.get("consumer")
+            )
+            outward["protocol_name"] = back["protocol_name"] = details.protocol_name
+        elif self.protocols == ("file",):
+            contracts[0]["definition"] = {"location": address, "written_by": details.written_by}
         elif address:
             if self.protocols[0] == "grpc":
                 address = respell_grpc_address(address)
@@ -76,6 +100,13 @@ TEMPLATES = (
     ),
     Template(
         "files", "Files", "One system connects to another, and uploads or fetches files.", "file_based", ("file",)
+    ),
+    Template(
+        "two-way",
+        "Both ways, any protocol",
+        "Each system sends to the other, as with HL7.",
+        "bidirectional",
+        ("other", "other"),
     ),
     Template(
         "complete",

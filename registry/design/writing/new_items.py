@@ -17,6 +17,8 @@ def choose_free_name(name: str, taken: Collection[str | None], separator: str = 
 
 
 def name_contract(slug: str, protocol: str) -> str:
+    if protocol == "file" and slug.endswith(("-file", "-files")):
+        return slug
     return f"{slug[:80]}-{_NAME_ENDINGS.get(protocol, protocol)}"
 
 

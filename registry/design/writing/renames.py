@@ -19,6 +19,7 @@ TOPIC_REFERENCES = (
 SYSTEM_REFERENCES = (
     "contracts.*.consumer",
     "contracts.*.provider",
+    "contracts.*.through",
     "events.*.published_by",
     "events.*.consumed_by.*",
     "topics.*.producer",

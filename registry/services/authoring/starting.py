@@ -44,6 +44,8 @@ def start(
     provider: Side,
     known: KnownParts | None = None,
     contract_name: str = "",
+    details: skeletons.ContractDetails = skeletons.NO_DETAILS,
+    through: str = "",
     by: Person,
 ) -> tuple[Integration, list[str]]:
     """Create an integration. Return it, and what was added to the catalog. Name and slug follow from the systems.
@@ -56,6 +58,11 @@ def start(
     resolver = _Resolver(by)
     # Both sides are looked up first, because after its first write a transaction sees what external users don't.
     systems = {side: _find(System, side.system, side.role) for side in (consumer, provider)}
+    middleware = _find(System, through, "through")
+    if through and middleware is None:
+        resolver.validator.add_error(
+            "through", "is not in the catalog", "Correct it, or leave it empty and add it in the draft."
+        )
     only_team = _find_only_team(systems)
     matches = []
     for side, system in systems.items():
@@ -71,18 +78,25 @@ def start(
     resolver.validator.raise_if_invalid()
     if len(resolver.systems) == 2 and resolver.systems[0] == resolver.systems[1]:
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
-    # Calls go from the consumer to the provider. Events go the other way.
-    ends = resolver.systems[::-1] if template and template.name == "events" else resolver.systems
+    # Calls and uploads go from the consumer to the provider. Events and downloads go the other way.
+    kind = template.name if template else ""
+    is_reversed = kind == "events" or (kind == "files" and details.written_by == "provider")
+    ends = resolver.systems[::-1] if is_reversed else resolver.systems
     if not name and len(ends) == 2:
-        name = " to ".join(system.name for system in ends)[:MAX_LINE_LENGTH]
+        name = (" and " if kind == "two-way" else " to ").join(system.name for system in ends)[:MAX_LINE_LENGTH]
     slug = slug or derive_slug(name) or derive_slug(" to ".join(system.slug for system in ends))
     document: dict[str, Any] = {"parties": parties} if ends else {}
     if template:
         environment = _choose_production() if address else ""
-        document = template.build_document(slug or "new", parties=parties, environment=environment, address=address)
+        document = template.build_document(
+            slug or "new", parties=parties, environment=environment, address=address, details=details
+        )
     document["overview"] = document.get("overview", {}) | overview
     if known:
         known.fill(document)
+    if middleware:
+        for contract in document.get("contracts", ()):
+            contract["through"] = middleware.slug
     if contract_name and document.get("contracts"):
         document["contracts"][0]["name"] = contract_name
     return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions

@@ -305,6 +305,7 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     systems = {party.system for party in record.parties if party.system}
     for event in record.events:
         systems.update(event.consumed_by)
+    systems.update(contract.through or record.topology.gateway_slug for contract in record.contracts)
     teams = {party.team for party in record.parties if party.team}
     settled = measurements.select_settled(integration_id).filter(consumer=OuterRef("slug"))
     loads = ArraySubquery(settled.values(load=JSONArray("contract", "provider", "settled_per_minute")))

@@ -11,7 +11,7 @@ from ...record import DesignRecord, pointers
 from ...record.base import Part
 from ...record.contracts import Definition
 from ...record.findings import Finding, Severity
-from ...secret_text import FURTHER_KEY, SECRET, has_iban
+from ...secret_text import ADDRESS_SECRET, FURTHER_KEY, SECRET, has_iban
 from ..base import RuleResults, Scope, rule
 
 PERSONAL = re.compile(
@@ -112,7 +112,7 @@ def check_secret_in_record(scope: Scope[DesignRecord]) -> RuleResults:
     Replace it with a placeholder. If the secret was real, replace the secret itself immediately.
     """
     for pointer, text in scope.texts:
-        if SECRET.search(text):
+        if SECRET.search(text) or (pointer.endswith(".address") and ADDRESS_SECRET.search(text)):
             yield pointer, "Contains what looks like a real key, token or password.", DRAFT_FIX
 
 

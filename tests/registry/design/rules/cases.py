@@ -2406,4 +2406,15 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             )
         ],
     ),
+    (
+        {"topology.gateway": "Edge Gateway"},
+        [
+            (
+                "middleware-only-in-text",
+                "contracts[payments-api].through",
+                "The diagram has the gateway Edge Gateway, but the map doesn't.",
+                "Name it here if this contract passes through it.",
+            )
+        ],
+    ),
 ]

@@ -10,7 +10,7 @@ from registry.design.record.findings import Finding
 from registry.design.rules import Catalog, check
 
 CATALOG = Catalog(
-    systems=frozenset({"order-service", "payment-service"}),
+    systems=frozenset({"order-service", "payment-service", "edge-gateway"}),
     teams=frozenset({"checkout", "payments"}),
     environments=frozenset({"production", "staging"}),
     owners={"order-service": "checkout", "payment-service": "payments"},
