@@ -17,6 +17,8 @@ def iter_candidates(part: type[Part], name: str, number: int) -> Iterator[tuple[
     for option in get_args(part.model_fields[name].annotation):
         if get_origin(option) is Literal:
             yield from ((choice, "") for choice in get_args(option))
+    if name == "deadline":
+        yield from ((text, text) for text in ("04:10 Asia/Tokyo", "05:20 Europe/Oslo"))
     if name == "about":
         yield f"contracts[{word}]", word
     if name.endswith("schema"):

@@ -3,9 +3,11 @@
 from collections.abc import Mapping
 
 from console.document.nodes import Node
+from registry.design.definitions.layouts import is_positional
 from registry.design.fields.specs import Spec, get_column_specs
 
 _HEADERS = {"name": "which header?", "value": ""}
+_POSITIONS = {"record_type": "", "name": "", "start": "where?", "length": "how long?"}
 QUESTIONS = {
     "parties": {"role": "which side?", "system": "which system?", "team": "which team?", "contact": "whom to ask?"},
     "answers": {"about": "", "kind": ""},
@@ -13,6 +15,7 @@ QUESTIONS = {
     "base_urls": {"environment": "where?", "url": "which URL?"},
     "headers": _HEADERS,
     "message_headers": _HEADERS,
+    "columns": {"name": "", "type": "", "required": "", "description": ""},
     "errors": {"status": "status?", "code": "", "action": "what then?"},
     "topics": {
         "name": "name?",
@@ -42,6 +45,8 @@ QUESTIONS = {
 
 
 def _get_questions(items: Node) -> Mapping[str, str]:
+    if items.spec.name == "columns" and items.parent and is_positional(items.parent.stored):
+        return _POSITIONS | QUESTIONS["columns"]
     return QUESTIONS.get(items.spec.name) or {spec.name: "" for spec in get_column_specs(items.spec.inner)}
 
 

@@ -12,12 +12,13 @@ from django.utils.safestring import SafeString
 from console.authoring import definitions
 from console.charts import message_picture
 from console.charts.policy_picture import draw as draw_policy
-from registry.design.definitions import files, graphql, properties, routing, schedules, sources
+from registry.design.definitions import files, graphql, layouts, properties, routing, schedules, sources
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition
 
 register = template.Library()
 register.filter("policy_picture", draw_policy)
+register.filter("positions", layouts.format_positions)
 register.filter("message_picture", message_picture.draw)
 
 _POSITION = re.compile(r"\bline (\d{1,7}), column (\d{1,7})\b", re.IGNORECASE)
@@ -121,3 +122,8 @@ def next_times(text: str) -> list[datetime]:
 @register.filter
 def has_middleware(record: DesignRecord) -> bool:
     return any(contract.through for contract in record.contracts)
+
+
+@register.filter
+def record_layouts(definition: Definition) -> list[layouts.RecordLayout]:
+    return layouts.list_records(definition.columns) if layouts.is_positional(definition) else []

@@ -14,7 +14,6 @@ from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
 from registry.design.record.answers import WORDS
-from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import NO_ALERTS, AlertRoute
@@ -47,8 +46,8 @@ def add_item(work: Workspace) -> None:
 
 
 def _insert(items: Node, index: int, row: Node) -> None:
-    if len(items.children) >= MAX_LIST_LENGTH:
-        raise Conflict(f"A list holds at most {MAX_LIST_LENGTH} items.", "Split the integration in two.")
+    if len(items.children) >= items.spec.max_items:
+        raise Conflict(f"A list holds at most {items.spec.max_items} items.", "Split the integration in two.")
     items.set_rows([*items.children[:index], row, *items.children[index:]])
 
 

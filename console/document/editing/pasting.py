@@ -14,7 +14,6 @@ from console.document.pickers import Names
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
-from registry.design.record.base import MAX_LIST_LENGTH
 from registry.formats.importers.documents.phrases import find_choice
 from registry.services.catalog_names import MODELS
 
@@ -67,8 +66,10 @@ def paste(start: Start, text: str, names: Names) -> tuple[list[Node], list[str]]
     if not table.rows:
         return [], ["The clipboard is empty."]
     row_indexes = _choose_rows(start, table)
-    if max(row_indexes) >= MAX_LIST_LENGTH:
-        return [], [f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {MAX_LIST_LENGTH} per list."]
+    if max(row_indexes) >= items.spec.max_items:
+        return [], [
+            f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {items.spec.max_items} per list."
+        ]
     columns = table.header.columns if table.header else _list_columns(start)
     replaced_count = sum(index < len(items.children) for index in row_indexes)
     remarks: list[str] = []

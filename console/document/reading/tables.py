@@ -11,7 +11,6 @@ from console.document.nodes import NEW_ROW, Node
 from console.document.reading.drawing import Drawing
 from console.icons import render_icon
 from registry.design.fields.specs import Spec
-from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.documents import end_answers
 
 MAX_COLUMNS = 7
@@ -28,7 +27,7 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
         standing_answers = end_answers(drawing.view.record).answers
         rows = [row for row in rows if row.stored in standing_answers]
     is_edited = drawing.form is not None or drawing.view.is_editable
-    if is_edited and len(rows) < MAX_LIST_LENGTH and not drawing.node.block.takes_files:
+    if is_edited and len(rows) < items.spec.max_items and not drawing.node.block.takes_files:
         rows.append(items.build_row(identity=NEW_ROW))
     # In a form, the columns that nobody uses appear while *Add* is open.
     classes_by_column = {}
@@ -45,11 +44,13 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
         headings.append(("row-buttons", SafeString('<span class="visually-hidden">Actions</span>')))
     if items.children or drawing.form:
         question = ""
+    # The positions of a file's fields are read down their column.
+    is_too_wide = len(classes_by_column) > MAX_COLUMNS and items.spec.name != "columns"
     drawn_rows = [_draw_row(drawing, row, classes_by_column, draw_value, question) for row in rows]
     return format_html(
         '<div class="table-wrap {}" tabindex="0" role="group" aria-label="{}" data-address="{}" data-list="{}">'
         '<table class="table is-cards"><thead><tr>{}</tr></thead><tbody>{}</tbody></table></div>',
-        "is-stacked" if len(classes_by_column) > MAX_COLUMNS or drawing.node.block.is_stacked else "is-plain",
+        "is-stacked" if is_too_wide or drawing.node.block.is_stacked else "is-plain",
         items.label,
         items.address,
         items.id,

@@ -109,7 +109,7 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Paths) 
         before = old[origin]
         is_renamed = _is_renamed(before, part)
         if is_renamed:
-            yield item_place.change("renamed", before.item_key, part.item_key)
+            yield item_place.change("renamed", _get_name(before), _get_name(part))
         if index in moved_indexes:
             yield item_place.change("moved", origin + 1, index + 1)
         yield from _compare_parts(before, part, item_place, skip_field=part.KEY if is_renamed else None)
@@ -122,7 +122,11 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Paths) 
 
 def _is_renamed(old: Part, new: Part) -> bool:
     has_keys = new.KEY is not None and old.item_key is not None and new.item_key is not None
-    return has_keys and old.item_key != new.item_key
+    return has_keys and _get_name(old) != _get_name(new)
+
+
+def _get_name(part: Part) -> str:
+    return str(getattr(part, str(part.KEY)))
 
 
 def _classify_change(before: Any, after: Any, language: str) -> Kind:

@@ -8,7 +8,7 @@ from typing import Annotated, Any, Literal, get_args, get_origin
 from ..quantities import Quantity, get_quantity
 from ..quantities.fields import get_scalar_type
 from ..record import documents, labels
-from ..record.base import Code, Line, Part, Prose, Slug, Trait, format_duration, get_unit
+from ..record.base import MAX_LIST_LENGTH, Code, Line, Part, Prose, Slug, Trait, format_duration, get_unit
 from ..record.durations import format_amount
 from ..record.topics import MessageRetry
 from . import relevance
@@ -35,6 +35,7 @@ class Spec:
     """The kind of names that it refers to. See `CHOICES`."""
     is_slug: bool = False
     is_wording: bool = False
+    max_items: int = MAX_LIST_LENGTH
 
     @property
     def inner(self) -> type[Part]:
@@ -109,7 +110,10 @@ def get_spec(part: type[Part], name: str) -> Spec:
         protocols = (extra["protocol"],)
     is_list = get_origin(info.annotation) is tuple
     if inner := documents.get_part_type(info.annotation):
-        return Spec(name, label, help_text, "items" if is_list else "group", part=inner, protocols=protocols)
+        if not is_list:
+            return Spec(name, label, help_text, "group", part=inner, protocols=protocols)
+        [limit] = info.metadata
+        return Spec(name, label, help_text, "items", part=inner, protocols=protocols, max_items=limit.max_length)
     scalar = get_scalar_type(info.annotation)
     return Spec(
         name,

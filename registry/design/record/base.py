@@ -119,10 +119,12 @@ def list_fields_with(trait: Trait, part: type[Part]) -> tuple[str, ...]:
     return tuple(name for name, info in part.model_fields.items() if trait in info.metadata)
 
 
-def list_field(example: Any = None, *, title: str | None = None, protocol: str | None = None) -> Any:
+def list_field(
+    example: Any = None, *, title: str | None = None, protocol: str | None = None, max_length: int = MAX_LIST_LENGTH
+) -> Any:
     return Field(
         default=(),
-        max_length=MAX_LIST_LENGTH,
+        max_length=max_length,
         examples=None if example is None else [example],
         title=title,
         json_schema_extra={} if protocol is None else {"protocol": protocol},

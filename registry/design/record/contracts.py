@@ -24,6 +24,8 @@ from .base import (
     plain_field,
 )
 from .classification import Classification
+from .columns import MAX_COLUMNS, Column
+from .deadlines import Deadline
 from .overview import Criticality
 from .policy import Policy
 
@@ -244,22 +246,6 @@ class Frame(Part):
     """An example of the frame."""
 
 
-class Column(Part):
-    """A column of a file."""
-
-    TITLE: ClassVar[str] = "Column"
-    KEY: ClassVar[str | None] = "name"
-
-    name: Line | None = optional_field("amount")
-    """The column's name."""
-    type: Line | None = optional_field("decimal(12,2)")
-    """The type, format or width of its values."""
-    required: YesNo | None = optional_field(True)
-    """Whether every row has a value."""
-    description: Line | None = optional_field("In euros, negative for refunds", is_wording=True)
-    """What it means."""
-
-
 class Definition(Part):
     """Details that depend on the protocol. Fill in the part for this contract's protocol."""
 
@@ -297,10 +283,18 @@ class Definition(Part):
     """Files: what is sent once, at the start."""
     bad_file: Line | None = optional_field("It is moved to /rejected", protocol="file")
     """Files: what happens to a file that can't be processed."""
-    columns: tuple[Column, ...] = list_field(protocol="file")
+    columns: tuple[Column, ...] = list_field(protocol="file", max_length=MAX_COLUMNS)
     """Files: the columns, in their order."""
     schedule: Line | None = optional_field("30 2 * * * Europe/Amsterdam")
     """When files are written or calls are made: cron, an ISO 8601 interval, or words such as daily at 02:30 UTC."""
+    deadline: Deadline | None = optional_field("04:00 Europe/Amsterdam", protocol="file")
+    """Files: the time by which the file of a scheduled day has arrived, with its time zone."""
+    encryption: Line | None = optional_field("PGP, with the reader's public key", protocol="file")
+    """Files: how the content is encrypted."""
+    completeness: Line | None = optional_field("Renamed from *.partial; the trailer has the count", protocol="file")
+    """Files: how the reader knows that a file is complete."""
+    acknowledgement: Line | None = optional_field("A file *.ack in /out, within an hour", protocol="file")
+    """Files: how the writer learns that a file was accepted."""
 
 
 class ErrorRow(Part):

@@ -14,7 +14,7 @@ from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
 from . import FREE_SECTIONS, SECTIONS, DesignRecord, pointers
-from .base import MAX_LIST_LENGTH, Part
+from .base import Part
 from .findings import InvalidRecord, Problem
 from .labels import format_setting
 from .upgrades import upgrade
@@ -155,7 +155,7 @@ _ERROR_MESSAGES = {
     "greater_than_equal": ("is less than {ge:,}", "Write {ge:,} or more."),
     "less_than_equal": ("is more than {le:,}", "Write {le:,} or less."),
     "tuple_type": ("is not a list", "Write a list."),
-    "too_long": (f"has more than {MAX_LIST_LENGTH} items", "Split the integration in two."),
+    "too_long": ("has more than {max_length:,} items", "Split the integration in two."),
     "model_type": ("is not a group of fields", "Write named fields below it."),
     "model_attributes_type": ("is not a group of fields", "Write named fields below it."),
 }

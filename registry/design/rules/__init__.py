@@ -5,7 +5,7 @@
 from .operating import availability
 from .calls import breaker
 from . import completeness
-from .interfaces import contracts, definitions, events
+from .interfaces import contracts, definitions, events, files
 from .texts import invisible_characters
 from .calls import keyless_writes, limits
 from .operating import monitoring, alert_routes, alert_thresholds

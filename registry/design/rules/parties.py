@@ -7,6 +7,7 @@ from functools import cache
 from ..flows import has_opposite_contracts
 from ..record import DesignRecord, pointers
 from ..record.base import Part
+from ..record.columns import Column
 from ..record.contracts import BaseUrl, Contract
 from ..record.documents import get_part_type
 from ..record.events import Event
@@ -51,9 +52,15 @@ def _get_list_fields(part: type[Part]) -> tuple[str, ...]:
     )
 
 
+def _may_repeat(part: Part) -> bool:
+    """A field is found by its position. One condition may go to two addresses of one channel."""
+    if isinstance(part, Column):
+        return bool(part.start or part.filler)
+    return isinstance(part, AlertRoute)
+
+
 def _find_duplicate_keys(parts: tuple[Part, ...]) -> Iterator[str]:
-    # One condition may go to two addresses of one channel.
-    keys = Counter(part.item_key for part in parts if not isinstance(part, AlertRoute))
+    keys = Counter(part.item_key for part in parts if not _may_repeat(part))
     yield from (key for key, count in keys.items() if key is not None and count > 1)
 
 

@@ -7,7 +7,8 @@ from typing import Any
 from registry.design.fields.specs import get_specs
 from registry.design.record import DesignRecord, labels
 from registry.design.record.base import Part
-from registry.design.record.contracts import Authentication, Column, Contract, Definition, Header, Operation, Parameter
+from registry.design.record.columns import Column
+from registry.design.record.contracts import Authentication, Contract, Definition, Header, Operation, Parameter
 from registry.design.record.policy import (
     LIVE_PARTS,
     OPERATION_PARTS,
@@ -141,11 +142,18 @@ def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
         rows = [(header.name, header.value, _format_required(header)) for header in definition.message_headers]
         yield write_table(("Message header", "Value", "Required"), rows)
     if definition.columns:
-        columns = [
-            (column.name, column.type, _format_required(column), column.description) for column in definition.columns
-        ]
-        yield write_table(("Column", "Type", "Required", "Description"), columns)
+        headings, layout_headings = (
+            ("Column", "Type", "Required", "Description"),
+            ("Record type", "Start", "Length", "Filler"),
+        )
+        yield write_table(headings, map(_list_cells, definition.columns), optional=layout_headings)
     yield BlockEnd(pointer)
+
+
+def _list_cells(column: Column) -> tuple[Any, ...]:
+    filler = None if column.filler is None else _format_scalar(column.filler)
+    layout = column.record_type, column.start, column.length, filler
+    return column.name, column.type, _format_required(column), column.description, *layout
 
 
 def _write_operation(operation: Operation) -> Iterator[str]:

@@ -8,6 +8,7 @@ from typing import Any, get_args
 from registry.design.record import answers, contracts, events, monitoring, ordering, overview, topics, topology
 from registry.design.record.base import Part, Trait, list_fields_with
 from registry.design.record.classification import Classification
+from registry.design.record.columns import Column
 from registry.design.record.consistency import Consistency, ConsistencyModel
 from registry.design.record.deduplication import Deduplication, DeduplicationStrategy
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
@@ -178,6 +179,10 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "file format": ("contract.definition", build_choice_parser("file_format", contracts.FileFormat)),
         "delimiter": ("contract.definition", build_choice_parser("delimiter", contracts.Delimiter)),
         "written by": ("contract.definition", build_choice_parser("written_by", contracts.Side)),
+        **{
+            field: ("contract.definition", single_parser(field))
+            for field in ("deadline", "encryption", "completeness", "acknowledgement")
+        },
         "first load": ("contract.definition", single_parser("first_load")),
         "bad file": ("contract.definition", single_parser("bad_file")),
         "idempotent by its nature": ("contract", single_parser("idempotent_by_nature", parse_flag)),
@@ -307,6 +312,10 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "contract.definition.columns",
         {
             "column": single_parser("name"),
+            "record type": single_parser("record_type"),
+            "start": build_field_parser(Column, "start"),
+            "length": build_field_parser(Column, "length"),
+            "filler": single_parser("filler", parse_flag),
             "type": single_parser("type"),
             "required": single_parser("required", parse_required),
             "description": single_parser("description"),

@@ -6,6 +6,14 @@ WITHOUT_DATA = (
     '{"specversion": "1.0", "id": "1", "source": "https://payments.example.com/payments", '
     '"type": "com.example.payments.payment.captured"}'
 )
+COLUMNS = "contracts[payments-api].definition.columns"
+
+
+def lay_out(*fields):
+    columns = [dict(zip(("name", "start", "length"), field, strict=False)) for field in fields]
+    return {"contracts.0.definition": {"columns": columns}}
+
+
 CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
     (
         {"overview.purpose": "Take\u200b money."},
@@ -2414,6 +2422,61 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "contracts[payments-api].through",
                 "The diagram has the gateway Edge Gateway, but the map doesn't.",
                 "Name it here if this contract passes through it.",
+            )
+        ],
+    ),
+    (
+        {"contracts.0.protocol": "file"},
+        [
+            (
+                "file-writer-missing",
+                "contracts[payments-api].definition.written_by",
+                "The direction of the file is not stated.",
+                "Choose the side that writes it.",
+            )
+        ],
+    ),
+    (
+        lay_out(("A", 1, 2), ("B", 5, 1)),
+        [
+            (
+                "layout-gap",
+                f"{COLUMNS}[B].start",
+                "There is a gap before B, at positions 3 to 4.",
+                "Correct the start or the length, or add a filler.",
+            )
+        ],
+    ),
+    (
+        lay_out(("A", 1, 9), ("C", 10, 1), ("B", 5, 1)),
+        [
+            (
+                "layout-overlap",
+                f"{COLUMNS}[B].start",
+                "B overlaps A at position 5.",
+                "Correct the start, the length or the record type.",
+            )
+        ],
+    ),
+    (
+        lay_out(("A", 1, 2), ("B", 3)),
+        [
+            (
+                "layout-incomplete",
+                f"{COLUMNS}[B].start",
+                "Start or length is missing in 1 of 2 fields.",
+                "State both, so that changes can be compared.",
+            )
+        ],
+    ),
+    (
+        lay_out(("Filler", 1, 2), ("Spare", 3, 1)),
+        [
+            (
+                "layout-filler",
+                f"{COLUMNS}[Spare].filler",
+                "This field's name suggests a filler.",
+                "Say whether readers ignore it.",
             )
         ],
     ),
