@@ -26,7 +26,7 @@ FREE_TEXT = models.Func(
 
 class Migration(migrations.Migration):
     atomic = False
-    dependencies = (("registry", "0139_flows"),)
+    dependencies = (("registry", "0140_flows"),)
 
     operations = (
         add_concurrently("indexedcontract", models.Index(fields=["through_slug"], name="indexed_contract_by_through")),

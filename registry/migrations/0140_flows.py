@@ -17,7 +17,7 @@ def add_text(name: str, length: int) -> migrations.AddField:
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0138_promise_summaries"),)
+    dependencies = (("registry", "0139_message_hours"),)
 
     operations = (
         add_text("protocol_name", 300),
