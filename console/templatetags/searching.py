@@ -20,6 +20,8 @@ register = template.Library()
 def hit_url(hit: Hit, by: Person) -> str:
     """Return the address of a result. For a match in a document, it leads to the exact field."""
     match hit.kind:
+        case "topic" if hit.row:
+            return reverse("source", args=[hit.row.pk])
         case "system" | "team" | "environment":
             return reverse(hit.kind, args=[hit.slug])
         case "tag":

@@ -18,9 +18,9 @@ from psycopg.errors import QueryCanceled
 from registry.access import permissions, scoping
 from registry.access.scoping.statements import get_restricted_user
 from registry.design.record import labels, pointers
-from registry.models import Event, Person, Release, Revision, Tag
+from registry.models import DeadLetterSource, Event, Person, Release, Revision, Tag
 from registry.models.authoring.search import SAMPLE_STEP
-from registry.search import fragments, words
+from registry.search import file_names, fragments, words
 from registry.search.fragments import Marked
 from registry.search.question import KINDS, SearchQuery, Term
 
@@ -142,8 +142,8 @@ class Hit:
     label: str = ""
     """The label of the field that contains the fragment."""
     fragment: Marked = field(default_factory=list)
-    row: Revision | Release | Event | None = None
-    """The revision, release or event, for results of these kinds."""
+    row: Revision | Release | Event | DeadLetterSource | None = None
+    """The revision, release or event, for results of these kinds. A topic may be a connected queue."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,8 +176,8 @@ class SearchResults:
         return (hit for group in self.groups for hit in group.hits)
 
 
-def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND) -> SearchResults:
-    """Return the results that this user may see."""
+def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND, with_queues: bool = False) -> SearchResults:
+    """Return the results that this user may see. Programs expect each topic to be in a record, and a queue isn't."""
     if question.asks_nothing or not permissions.may_read(by):
         return SearchResults(question)
     limit = MAX_OF_ONE_KIND if len(question.kinds) == 1 else per_kind
@@ -185,15 +185,19 @@ def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND) -> Sear
         with transaction.atomic():
             with connection.cursor() as cursor:
                 cursor.execute(SET_LIMITS, [str(MAX_MS)])
-            return _run_search(question, by, limit)
+            return _run_search(question, by, limit, with_queues=with_queues)
     except OperationalError as error:
         if not isinstance(error.__cause__, QueryCanceled):
             raise
         return SearchResults(question, took_too_long=True)
 
 
-def _run_search(question: SearchQuery, by: Person, limit: int) -> SearchResults:
+def _run_search(question: SearchQuery, by: Person, limit: int, *, with_queues: bool) -> SearchResults:
     groups = [*_search_entries(question, limit), *_search_other_kinds(question, by, limit)]
+    if _asks_for(question, "contract"):
+        groups = _add_hits(groups, list(_search_file_names(question)), limit)
+    if with_queues and _asks_for(question, "topic"):
+        groups = _add_hits(groups, list(_search_queues(question)), limit)
     if groups or not question.terms:
         return SearchResults(question, groups)
     corrections = _find_corrections(question)
@@ -374,8 +378,6 @@ def _look_up_words(query: str, query_words: Sequence[str], limit: int) -> Words:
 
 
 def _search_other_kinds(question: SearchQuery, by: Person, limit: int) -> Iterator[Group]:
-    if question.marks or not question.terms:
-        return
     searches: dict[str, Callable[[], Iterable[Hit]]] = {
         "tag": lambda: _search_tags(question),
         "person": lambda: _search_people(question),
@@ -384,10 +386,58 @@ def _search_other_kinds(question: SearchQuery, by: Person, limit: int) -> Iterat
         "act": lambda: _search_events(question, by),
     }
     for kind, search in searches.items():
-        if not question.kinds or kind in question.kinds:
+        if _asks_for(question, kind):
             hits = list(search())
             if hits:
                 yield Group(kind, hits[:limit], len(hits), len(hits) > MAX_OF_ONE_KIND)
+
+
+def _asks_for(question: SearchQuery, kind: str) -> bool:
+    return bool(question.terms) and not question.marks and (not question.kinds or kind in question.kinds)
+
+
+def _add_hits(groups: list[Group], hits: list[Hit], limit: int) -> list[Group]:
+    """Put hits of one kind after those that their group already has."""
+    if not hits:
+        return groups
+    by_kind = {group.kind: group for group in groups}
+    group = by_kind.get(hits[0].kind, Group(hits[0].kind, [], 0))
+    places = {(hit.slug, hit.pointer) for hit in group.hits}
+    new_hits = [hit for hit in hits if (hit.slug, hit.pointer) not in places]
+    is_bounded = group.is_bounded or len(hits) > MAX_OF_ONE_KIND
+    by_kind[group.kind] = Group(group.kind, [*group.hits, *new_hits][:limit], group.count + len(new_hits), is_bounded)
+    return list(by_kind.values())
+
+
+def _search_file_names(question: SearchQuery) -> Iterator[Hit]:
+    if question.without:
+        return
+    for entry, label, anchor, pattern in file_names.find_patterns(" ".join(term.text for term in question.terms)):
+        assert entry.integration is not None
+        yield Hit(
+            "contract",
+            [(entry.title, False)],
+            slug=entry.integration.slug,
+            where=(entry.integration.name,),
+            pointer=entry.pointer,
+            anchor=anchor,
+            label=label,
+            fragment=[(pattern, True)],
+        )
+
+
+def _search_queues(question: SearchQuery) -> Iterator[Hit]:
+    sources = DeadLetterSource.objects.annotate(names=Concat("place", Value(" "), "topic", output_field=CharField()))
+    for term in question.terms:
+        sources = sources.filter(names__icontains=term.text)
+    for term in question.without:
+        sources = sources.exclude(names__icontains=term.text)
+    for source in sources.select_related("broker__environment").order_by("place", "pk")[:FETCH_LIMIT]:
+        name = words.normalize(source.place)
+        title = fragments.highlight(name, fragments.match(name, question.terms).spans)
+        yield Hit(
+            "topic", title, where=("Dead letters", source.broker.environment.name, source.broker.slug), row=source
+        )
 
 
 def _search_tags(question: SearchQuery) -> Iterator[Hit]:

@@ -49,6 +49,10 @@ class FilePattern:
     """Problems, each with its fix."""
 
     @property
+    def glob(self) -> str:
+        return "".join("*" if kind in ("place", "date") else text for kind, text in self.parts)
+
+    @property
     def varies(self) -> bool:
         """Whether the pattern can result in different names."""
         return any(kind != "plain" for kind, _ in self.parts)
