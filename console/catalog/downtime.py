@@ -13,14 +13,19 @@ from console.catalog import appearances
 from console.lists import list_exports
 from console.lists.listings import clean_param
 from console.requests import PageRequest
+from registry.design.record.answers import Answer, describe_answers, parse_answers
 from registry.design.record.base import to_seconds
+from registry.design.record.contracts import Contract
+from registry.design.record.overview import Overview
+from registry.design.record.pointers import format_key_step
+from registry.design.record.sla import ServiceLevels
 from registry.formats.exporters.landscape import Agreement, build_graph, find_blast_radius
 from registry.formats.exporters.landscape.graph import LEVELS
 from registry.models import Environment, Revision, System, contacts, landscape
 from registry.models.live_periods import select_environment_names
 from registry.models.sql import Sql
 
-_OBJECTIVES = """SELECT jsonb_agg(jsonb_build_array(contract -> 'consumer', contract -> 'rto'))
+_OBJECTIVES = """SELECT jsonb_agg(jsonb_build_array(contract -> 'consumer', contract -> 'rto', contract -> 'name'))
     FROM jsonb_array_elements({} -> 'contracts') contract"""
 
 
@@ -39,6 +44,7 @@ class Hit:
     rto: str
     team: str
     contact: str
+    rto_in_words: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +86,14 @@ def export(request: PageRequest, slug: str, format: str) -> HttpResponseBase:  #
     get_object_or_404(System, slug=slug)
     write = list_exports.make_writer(request, format, "this page")
     hits, is_complete = list_hits(slug, _parse_filters(request))
-    return write(f"{slug}-down", (asdict(hit) | {"is_list_complete": is_complete} for hit in hits))
+    return write(f"{slug}-down", (_build_row(hit, is_complete) for hit in hits))
+
+
+def _build_row(hit: Hit, is_complete: bool) -> dict[str, Any]:
+    """The released columns keep their positions."""
+    row = asdict(hit)
+    rto_in_words = row.pop("rto_in_words")
+    return row | {"is_list_complete": is_complete, "rto_in_words": rto_in_words}
 
 
 def _parse_filters(request: PageRequest) -> landscape.MapFilters:
@@ -96,7 +109,13 @@ def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool
     revision_ids = {dependency.agreement.revision_id for dependency in dependencies}
     revisions = Revision.objects.filter(pk__in=revision_ids).order_by()
     objectives = Sql(_OBJECTIVES, "document", output_field=JSONField())
-    columns = ("pk", KT("document__overview__impact_if_down"), KT("document__sla__rto"), objectives)
+    columns = (
+        "pk",
+        KT("document__overview__impact_if_down"),
+        KT("document__sla__rto"),
+        objectives,
+        "document__answers",
+    )
     designs = {row[0]: row[1:] for row in revisions.values_list(*columns)}
     party_contacts = {(party.revision_id, party.system_slug): party for party in contacts.list_contacts(revision_ids)}
     slugs = {slug} | {dependency.system for dependency in dependencies}
@@ -105,7 +124,9 @@ def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool
     hits = []
     for dependency in dependencies:
         agreement, system = dependency.agreement, systems[dependency.system]
-        impact, common_rto, contracts = designs[agreement.revision_id]
+        impact, common_rto, contracts, stored_answers = designs[agreement.revision_id]
+        answers = parse_answers(stored_answers)
+        rto, rto_in_words = _find_rto(system.slug, common_rto, contracts or [], answers)
         # The reader of an event needn't be a party.
         team, address = str(system.team or ""), contacts.find_address(system)
         if contact := party_contacts.get((agreement.revision_id, system.slug)):
@@ -118,8 +139,9 @@ def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool
             integration=agreement.slug,
             integration_name=agreement.name,
             criticality=agreement.criticality,
-            impact_if_down=impact or "",
-            rto=_find_shortest_rto(system.slug, common_rto, contracts or []),
+            impact_if_down=impact or describe_answers(answers, "overview", Overview)["impact_if_down"],
+            rto=rto,
+            rto_in_words=rto_in_words,
             team=team,
             contact=address,
         )
@@ -161,9 +183,17 @@ def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependenc
     return dependencies
 
 
-def _find_shortest_rto(slug: str, common_rto: str | None, contracts: list[Any]) -> str:
-    objectives = [rto or common_rto for consumer, rto in contracts if consumer == slug] or [common_rto]
-    return min(filter(None, objectives), key=to_seconds, default="")
+def _find_rto(slug: str, common_rto: str | None, contracts: list[Any], answers: list[Answer]) -> tuple[str, str]:
+    """Return the shortest duration, and the answers in place of one, which can't be compared with it."""
+    common_answer = "" if common_rto else describe_answers(answers, "sla", ServiceLevels)["rto"]
+    own_contracts = [(rto, name) for consumer, rto, name in contracts if consumer == slug] or [(None, "")]
+    durations, texts = [], []
+    for rto, name in own_contracts:
+        durations.append(rto or common_rto)
+        if not rto:
+            own_answer = describe_answers(answers, f"contracts{format_key_step(name or '')}", Contract)["rto"]
+            texts.append(own_answer or common_answer)
+    return min(filter(None, durations), key=to_seconds, default=""), "; ".join(dict.fromkeys(filter(None, texts)))
 
 
 def _rank(hit: Hit) -> tuple[bool, int, int, str]:

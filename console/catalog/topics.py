@@ -7,10 +7,12 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console.catalog import neighborhoods
+from console.document.signed_words import list_signed_words
 from console.lists import list_pages
 from console.lists.listings import EVENTS, TOPICS, ListQuery
 from console.requests import PageRequest
 from registry.design.record import labels
+from registry.design.record.pointers import format_key_step
 from registry.design.record.topics import TopicKind
 from registry.models import IndexedTopic, Integration
 from registry.models import topics as read
@@ -86,6 +88,7 @@ def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the 
         if len(hashes) > 1
         else {},
         "primary": primary,
+        "signed_words": list_signed_words(record, f"events{format_key_step(primary.name)}."),
         "event": next((candidate for candidate in record.events if candidate.type == type), None),
     }
     return render(request, "console/catalog/event.html", context)

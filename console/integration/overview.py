@@ -16,6 +16,7 @@ from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.pickers import load_names
+from console.document.signed_words import list_signed_words
 from console.integration import subject
 from console.monitoring import monitoring
 from console.requests import PageRequest
@@ -105,6 +106,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     context = subject.build_head_context(integration, by=by, tab="overview") | {
         "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
         "record": live_record,
+        "signed_words": list_signed_words(live_record),
         "contacts": contacts,
         "environment": environment,
         "environments": environments,

@@ -197,11 +197,11 @@ def initials(name: str) -> str:
 
 
 @register.filter
-def duration(value: str | None) -> str | SafeString:
-    """Show an ISO 8601 duration in words, with the original as a tooltip."""
+def duration(value: str | None, answer: str = "") -> str | SafeString:
+    """Show an ISO 8601 duration in words, with the original as a tooltip, and an answer in place of another."""
     if not value:
-        return not_stated()
-    return format_html('<abbr title="{}">{}</abbr>', value, base.format_duration(value))
+        return answer or not_stated()
+    return format_html('<abbr title="{}">{}</abbr>{}', value, base.format_duration(value), answer and f"; {answer}")
 
 
 @register.filter
@@ -336,7 +336,7 @@ def lookup(mapping: Mapping[Any, Any] | None, key: Any) -> Any:
 @register.simple_tag
 def differs(declaration: Declaration, field: str, value: Any, *, topic: str = "") -> SafeString:
     """Show what one record says about a topic, marked if other records say something else."""
-    text: Any = or_not_stated(value)
+    text: Any = declaration.answers.get(field) or or_not_stated(value)
     if topic:
         text = format_html('<a href="{}">{}</a>', reverse("topic", args=[topic]), topic)
     if field not in declaration.differing:

@@ -9,6 +9,10 @@ from typing import Any
 from django.contrib.postgres.aggregates import ArrayAgg, BoolOr
 from django.db.models import Count, F, Func, Q
 
+from registry.design.record.answers import describe_answers, parse_answers
+from registry.design.record.deduplication import Deduplication
+from registry.design.record.pointers import format_key_step
+from registry.design.record.topics import Topic
 from registry.support.shortening import shorten
 
 from .authoring.index import IndexedEvent, IndexedParty, IndexedTopic
@@ -81,6 +85,15 @@ class Declaration:
     @property
     def live_in(self) -> list[str]:
         return list(vars(self.row)["live_in"])
+
+    @cached_property
+    def answers(self) -> dict[str, str]:
+        """What stands in place of the row's empty values, by column."""
+        answers = parse_answers(vars(self.row)["stored_answers"])
+        deduplication = describe_answers(answers, "deduplication", Deduplication)
+        texts = describe_answers(answers, f"topics{format_key_step(self.row.name)}", Topic)
+        texts |= {"deduplication": deduplication["strategy"], "deduplication_window": deduplication["window"]}
+        return {column: "" if getattr(self.row, column, None) else text for column, text in texts.items()}
 
     @cached_property
     def parties(self) -> list[IndexedParty]:
@@ -218,6 +231,7 @@ def list_declarations(name: str) -> list[Declaration]:
     Retired integrations are included, but not compared.
     """
     rows = IndexedTopic.objects.standing().with_live_in().filter(name=name).select_related("revision__integration")
+    rows = rows.annotate(stored_answers=F("revision__document__answers"))
     rows = rows.prefetch_related(
         "revision__indexed_parties", "revision__indexed_events", "revision__indexed_topics"
     ).defer("revision__document", "revision__integration__search_text")

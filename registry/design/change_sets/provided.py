@@ -1,5 +1,6 @@
 """A provider's API, put together from the copies in its consumers' records."""
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -7,10 +8,17 @@ from typing import Any
 
 from ..definitions.schemas import hash_schema
 from ..record import documents, labels
+from ..record.answers import Answer
 from ..record.contracts import Contract, Operation
+from ..record.field_names import spell_path
+from ..record.pointers import format_key_step
 from .apis import ApiTraits, format_route, identify_route
 
 LIMIT = "policy.rate_limit.provider_requests_per_minute"
+_ABOUT_PROVIDER = re.compile(
+    rf"{LIMIT}|expected_requests_per_minute|idempotency_header|base_urls\[.*"
+    r"|authentication\.(type|second_type|token_endpoint)|operations\[.*\.deprecation\..*"
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
@@ -24,6 +32,8 @@ class Use:
     contract: Contract
     environments: dict[str, str]
     """The names of those that serve the version, by slug."""
+    answers: tuple[Answer, ...] = ()
+    """Those of its whole record."""
 
     @property
     def key(self) -> str:
@@ -160,6 +170,18 @@ class Api:
             _set_older_versions_apart(fact, self.uses)
             fact.variants.sort(key=lambda variant: -len(variant.uses))
         return sorted(facts.values(), key=lambda fact: not fact.path.startswith("base_urls"))
+
+    @property
+    def signed_words(self) -> list[tuple[str, str]]:
+        """The facts and loads that records state in words, each with its label. They can't be compared or added."""
+        pairs = []
+        for use in self.uses:
+            prefix = f"contracts{format_key_step(use.contract.name or '')}."
+            for answer in use.answers:
+                path = (answer.about or "").removeprefix(prefix)
+                if answer.words and _ABOUT_PROVIDER.fullmatch(path):
+                    pairs.append((spell_path(path), f"{answer.text} in {use.name}"))
+        return list(dict.fromkeys(pairs))
 
     def compute_load(self, environment: str) -> Load | None:
         uses = {use.key: use for use in self.uses if environment in use.environments}

@@ -1,6 +1,6 @@
 """What an author says where there is no value to state. It is signed, but never served."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import ClassVar, Literal
 
 from .base import Line, Part, optional_field
@@ -44,3 +44,17 @@ def find_answer(answers: Iterable[Answer], pointer: str) -> Answer | None:
         if answer.text and f"{pointer}.".startswith(f"{answer.about}."):
             return answer
     return None
+
+
+def describe_answers(answers: Sequence[Answer], pointer: str, part: type[Part]) -> dict[str, str]:
+    """Return the answer for each field of the part at `pointer`, or "". A stated value takes precedence over it."""
+    texts = dict.fromkeys(part.model_fields, "")
+    for name in texts if answers else ():
+        if answer := find_answer(answers, f"{pointer}.{name}"):
+            texts[name] = answer.text
+    return texts
+
+
+def parse_answers(stored: list[dict[str, str]] | None) -> list[Answer]:
+    """Read the section of a stored record, for pages that don't load the rest."""
+    return [Answer.model_validate(answer) for answer in stored or ()]

@@ -9,6 +9,7 @@ from django.db.models import QuerySet
 
 from registry.design.change_sets.known_parts import KnownParts
 from registry.design.change_sets.provided import Api, Use, group_uses
+from registry.design.record.documents import end_answers
 from registry.design.record.events import Event
 from registry.design.record.findings import Problem
 from registry.design.record.topics import Topic
@@ -56,6 +57,7 @@ def load_apis(provider: str, *, limit: int = MAX_ON_PAGE) -> ProvidedApis:
                 version=revision.version,
                 contract=contract,
                 environments=environments[revision.pk],
+                answers=end_answers(revision.record).answers,
             )
             uses.append(use)
     return ProvidedApis(group_uses(uses), sorted(production_slugs), len(revisions) <= limit)
