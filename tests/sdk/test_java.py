@@ -13,7 +13,8 @@ from sdk_contract.registry import TOKEN, Registry
 from sdk_contract.sample import OTHER_VARIANTS, SAMPLE
 
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
-from tests.sdk.languages import list_problems, read_examples, require_java, run_command, select_cases
+from tests.sdk.java_programs import find_example
+from tests.sdk.languages import list_problems, require_java, run_command, select_cases
 
 OTHER_FACES = {
     "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection|redirect"
@@ -110,7 +111,8 @@ def test_java_sdk_passes_the_other_variants(java: list[str]) -> None:
 
 
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:
-    (tmp_path / "Example.java").write_text(APPLICATION % tuple(read_examples("java", "java")[:2]))
+    examples = find_example("try (Registry registry"), find_example("RestClient payments")
+    (tmp_path / "Example.java").write_text(APPLICATION % examples)
     *command, classpath = java
     required_jars = [jar for jar in classpath.split(os.pathsep) if not OPTIONAL_LIBRARIES.search(Path(jar).name)]
     command += [os.pathsep.join(required_jars), "Example.java"]

@@ -1,6 +1,5 @@
 package orders;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import integrationregistry.LiveHttpClient;
 import integrationregistry.Registry;
 import integrationregistry.spring.LiveFilter;
@@ -10,6 +9,7 @@ import org.springframework.stereotype.Service;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
+import tools.jackson.databind.JsonNode;
 
 /** Calls the payment service as the approved design says. Both clients share one circuit breaker. */
 @Service

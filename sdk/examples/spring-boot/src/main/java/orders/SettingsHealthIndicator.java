@@ -3,8 +3,8 @@ package orders;
 import integrationregistry.Integration;
 import integrationregistry.Mode;
 import integrationregistry.Registry;
-import org.springframework.boot.actuate.health.Health;
-import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.stereotype.Component;
 
 /** The service is healthy with any settings, also cached ones while the registry is unreachable. Only the mode full needs any. */
