@@ -43,6 +43,11 @@ def test_node_sdk_type_check_and_unit_tests_pass() -> None:
     assert "fail 0" in run_command(["npm", "test"], SDK)
 
 
+def test_a_consumer_works_with_pools_and_clients_of_pg(db: None) -> None:
+    command = ["node", "--test", "test/consumer.postgres.js"]
+    assert "fail 0" in run_command(command, SDK, CONTRACT_DATABASE_URL=owner_url())
+
+
 @pytest.mark.parametrize("source", [str(SDK), str(PROJECT)], ids=["its folder", "the root, as from git"])
 def test_the_first_example_runs_with_the_installed_package(source: str, tmp_path: Path) -> None:
     (tmp_path / "package.json").write_text("{}")

@@ -73,6 +73,8 @@ export interface Integration {
   /** Returns an instance of axios 1.12 or later whose own adapter sends each attempt. */
   axios<Instance>(axios: { create(): Instance }, contract: string, options?: AxiosOptions): Instance;
   topic(name: string): Topic;
+  /** Returns the consumer of a group. Name all topics that the group reads. It needs no settings. */
+  consumer(group: string, topics: readonly string[], options?: { table?: string }): Consumer;
   breakerState(contract: string): BreakerState;
   counters(contract: string): Counters;
   /** Calls the listener after each change. Returns a function that removes it. */
@@ -211,7 +213,11 @@ export type Topic = Readonly<{
   deadLetter?: string;
   ordering?: string;
   deduplicationWindowMs?: number;
+  /** Absent if no tries are signed. */
+  retry?: TopicRetry;
 }>;
+
+export type TopicRetry = Pick<Retry, "maxRetries" | "delaysMs" | "jitter">;
 
 export class NoSettingsError extends Error {}
 export class TimeoutError extends Error {}
@@ -244,6 +250,51 @@ export interface PoolClient {
   on(event: "error", listener: () => void): unknown;
   off(event: "error", listener: () => void): unknown;
   release(destroy?: boolean): void;
+}
+
+/** A connected client of the `pg` package, on its own or from a pool. */
+export interface PgClient extends Omit<PoolClient, "query" | "release"> {
+  query(text: string, values?: unknown[]): Promise<{ command: string; rowCount: number | null; rows: any[] }>;
+  escapeIdentifier(name: string): string;
+}
+
+export interface PgPool<Client extends PgClient = PgClient> {
+  readonly totalCount: number;
+  connect(): Promise<Client & Pick<PoolClient, "release">>;
+}
+
+export interface Delivery {
+  topic: string;
+  /** Without a usable ID, the message is a dead letter, or an error if no tries are signed. */
+  eventId: string | number | bigint | Uint8Array | null | undefined;
+  /** A number from 1, or the header `x-registry-try` as it is. If that is absent or unreadable, this is try 1. */
+  tryNumber: unknown;
+  /** The event's CloudEvents source: the same ID from another source is another event. */
+  source?: string | null;
+}
+
+/** What to do with the message. Lay `headers` over the message's own when you publish it again. */
+export type MessageOutcome = { headers: Record<string, string> } & (
+  | { action: "done" | "duplicate" }
+  | { action: "retry"; delayMs: number; error: unknown }
+  | { action: "dead_letter"; deadLetter: string | undefined; error: unknown }
+);
+
+/** Runs handlers as the record says. It never sleeps, acknowledges, publishes or forgets by itself. */
+export interface Consumer {
+  /** The statement that creates the table. */
+  readonly schema: string;
+  /**
+   * Claims the event's ID and runs the handler in one new transaction. The handler must use the client that it gets,
+   * and neither commit nor roll back. If no tries are signed, its error is thrown.
+   */
+  handle<Client extends PgClient = PgClient>(
+    database: PgPool<Client> | Client,
+    delivery: Delivery,
+    handler: (client: Client) => unknown,
+  ): Promise<MessageOutcome>;
+  /** Deletes the IDs that are older than the group's longest window, or none while a window is unknown. */
+  forget(database: PgPool | PgClient): Promise<number>;
 }
 
 /** Handles each event once, in a PostgreSQL database. Takes a pool of the `pg` package. */

@@ -1,16 +1,10 @@
 "use strict";
 
 /** @import { Logger, PoolClient } from "./api.js" */
-const { createHash } = require("./builtins.js").crypto;
-
-const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
-const ANY_SOURCE_ROW = `source:${"_".repeat(32)}:${"_".repeat(32)}`;
+const { EventTable } = require("./event-table.js");
 
 /**
- * The event's ID is inserted before the effect, so a second worker with the same event waits for the first one.
- *
- * An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any such
- * row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
+ * Runs an event's effect once, on a client from a pool.
  * @template {PoolClient} Client
  */
 class ProcessedEvents {
@@ -19,17 +13,11 @@ class ProcessedEvents {
   #logger;
 
   /** @param {{ connect(): Promise<Client> }} pool @param {{ table?: string, logger?: Logger }} options */
-  constructor(pool, { table = "processed_events", logger = console } = {}) {
-    if (!/^[a-z_]\w*(\.[a-z_]\w*)?$/i.test(table)) throw new TypeError(`"${table}" is not the name of a table`);
+  constructor(pool, { table, logger = console } = {}) {
     this.#pool = pool;
-    this.#table = table;
+    this.#table = new EventTable(table);
     this.#logger = logger;
-    this.schema = `CREATE TABLE IF NOT EXISTS ${table} (
-      event_id varchar(500) NOT NULL,
-      consumer_group varchar(200) NOT NULL,
-      processed_at timestamp NOT NULL,
-      PRIMARY KEY (event_id, consumer_group)
-    )`;
+    this.schema = this.#table.schema;
   }
 
   /**
@@ -39,7 +27,7 @@ class ProcessedEvents {
   async processOnce(eventId, group, effect, { source } = {}) {
     if (!eventId || !group) throw new TypeError("an event needs an ID, and a consumer needs a group");
     return this.#inTransaction(async (client) => {
-      if (!(await this.#claim(client, eventId, group, source))) return "duplicate";
+      if (!(await this.#table.claim(client, eventId, group, source))) return "duplicate";
       await client.query("SAVEPOINT process_once");
       await effect(client);
       // COMMIT reports no error in a transaction that has ended or failed, but this statement does.
@@ -57,47 +45,13 @@ class ProcessedEvents {
     const group = options?.group;
     if (group !== undefined && !group) throw new TypeError("the name of the group is empty");
     if (!(windowMs >= 0)) throw new TypeError("the window must be a number of milliseconds");
-    const statement = `DELETE FROM ${this.#table} WHERE processed_at < ${UTC_NOW} - $1 * interval '1 millisecond'`;
-    const { rowCount } = await this.#inTransaction(async (client) => {
-      if (group) {
-        const ownRows = "(consumer_group = $2 OR consumer_group LIKE $3)";
-        return client.query(`${statement} AND ${ownRows}`, [windowMs, group, `${buildSourcePrefix(group)}%`]);
+    return this.#inTransaction(async (client) => {
+      if (!group && (await this.#table.hasSeveralGroups(client))) {
+        const { name } = this.#table;
+        this.#logger.warn(`${name} holds several consumer groups, and forget deletes the IDs of all: name the group`);
       }
-      await this.#warnOfSeveralGroups(client);
-      return client.query(statement, [windowMs]);
+      return this.#table.deleteOlder(client, windowMs, group);
     });
-    return rowCount ?? 0;
-  }
-
-  /** @param {Client} client */
-  async #warnOfSeveralGroups(client) {
-    const groups = `SELECT DISTINCT consumer_group FROM ${this.#table} WHERE consumer_group NOT LIKE $1 LIMIT 2`;
-    const { rowCount } = await client.query(groups, [ANY_SOURCE_ROW]);
-    const warning = `${this.#table} holds several consumer groups, and forget deletes the IDs of all: name the group`;
-    if (rowCount === 2) this.#logger.warn(warning);
-  }
-
-  /**
-   * Stores the event, and returns whether it is new.
-   * @param {Client} client @param {string} eventId @param {string} group @param {string | undefined} source
-   */
-  async #claim(client, eventId, group, source) {
-    if (!source) return this.#insert(client, eventId, group);
-    const prefix = buildSourcePrefix(group);
-    const sourceGroup = prefix + hash(source);
-    if (!(await this.#insert(client, eventId, sourceGroup))) return false;
-    if (await this.#insert(client, eventId, group)) return true;
-    const withdrawal = `DELETE FROM ${this.#table} WHERE event_id = $1 AND consumer_group = $2 AND NOT EXISTS
-      (SELECT 1 FROM ${this.#table} WHERE event_id = $1 AND consumer_group <> $2 AND consumer_group LIKE $3)`;
-    const { rowCount } = await client.query(withdrawal, [eventId, sourceGroup, `${prefix}%`]);
-    return !rowCount;
-  }
-
-  /** @param {Client} client @param {string} eventId @param {string} group */
-  async #insert(client, eventId, group) {
-    const insert = `INSERT INTO ${this.#table} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
-    const { rowCount } = await client.query(`${insert} ON CONFLICT DO NOTHING`, [eventId, group]);
-    return Boolean(rowCount);
   }
 
   /** @template T @param {(client: Client) => Promise<T>} work */
@@ -120,16 +74,6 @@ class ProcessedEvents {
       client.release(isBroken);
     }
   }
-}
-
-/** @param {string} group */
-function buildSourcePrefix(group) {
-  return `source:${hash(group)}:`;
-}
-
-/** @param {string} text */
-function hash(text) {
-  return createHash("sha256").update(text).digest("hex").slice(0, 32);
 }
 
 exports.ProcessedEvents = ProcessedEvents;

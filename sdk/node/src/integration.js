@@ -1,12 +1,15 @@
 "use strict";
 
 /** @import * as api from "./api.js" */
+/** @import { ConsumerGroups } from "./consumer-groups.js" */
 /** @import { OptionalFields } from "./tally.js" */
 const { createAxios, requireRecentAxios } = require("./axios.js");
+const { Consumer } = require("./consumer.js");
 const { NoSettingsError, describe } = require("./errors.js");
 const { createCaller, createLiveFetch } = require("./fetch.js");
 const { Gate } = require("./gate.js");
 const { checkGlobalOptions, createGlobalAxios } = require("./global-axios.js");
+const { MessageCounts } = require("./message-counts.js");
 const { buildBlankSettings } = require("./settings.js");
 const { createPlainAxios, createSignedAxios } = require("./signed-axios.js");
 const { createPlainFetch, createSignedFetch } = require("./signed-fetch.js");
@@ -22,6 +25,7 @@ const START_WAIT_MS = 2_000;
 /** One integration: its current settings, and the state of its contracts. */
 class Integration {
   #logger;
+  #groups;
   #appliedAt = new Date();
   /** @type {api.Settings | undefined} */
   #settings;
@@ -42,11 +46,13 @@ class Integration {
   starting;
   /** @type {number[]} */
   resolvedAttempts = [];
+  messageCounts = new MessageCounts((message) => this.warn(message));
 
-  /** @param {string} name @param {api.Mode} mode @param {api.Logger} logger */
-  constructor(name, mode, logger = console, reportSoon = () => {}) {
+  /** @param {string} name @param {api.Mode} mode @param {ConsumerGroups} groups @param {api.Logger} logger */
+  constructor(name, mode, groups, logger = console, reportSoon = () => {}) {
     this.name = name;
     this.mode = mode;
+    this.#groups = groups;
     this.#logger = logger;
     this.reportSoon = reportSoon;
   }
@@ -142,6 +148,16 @@ class Integration {
     return this.#find("topic", this.settings.topics, name);
   }
 
+  /** Returns a topic's settings, if any apply. @param {string} name */
+  findTopic(name) {
+    return this.mode === "off" ? undefined : this.#settings?.topics.get(name);
+  }
+
+  /** @param {string} group @param {readonly string[]} topics @param {{ table?: string }} options @returns {api.Consumer} */
+  consumer(group, topics, { table } = {}) {
+    return new Consumer(this, this.#groups, group, topics, table);
+  }
+
   /** @param {string} contract */
   breakerState(contract) {
     return this.#getGate(contract).breaker.state(performance.now());
@@ -197,6 +213,7 @@ class Integration {
     const countedGates = [...gates, ...this.#listLostGates(fields)].slice(0, MAX_REPORTED_CONTRACTS);
     const sharingGates = gates.filter((gate) => gate.hasSharedLimits);
     const shares = sharingGates.map((gate) => [gate.name, { ...gate.reportShare(), is_last: isLast }]);
+    const messages = fields.messages ? this.messageCounts.report() : [];
     return {
       release: releaseSettings?.release ?? null,
       content_hash: releaseSettings?.contentHash ?? null,
@@ -204,6 +221,7 @@ class Integration {
       refused: this.#refusal ?? null,
       breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker(fields)])),
       counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.report(fields, isLast)])),
+      ...(messages.length > 0 && { messages }),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };
   }

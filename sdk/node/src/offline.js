@@ -1,5 +1,6 @@
 "use strict";
 
+const { ConsumerGroups } = require("./consumer-groups.js");
 const { Integration } = require("./integration.js");
 const { chooseMode } = require("./modes.js");
 const { parseDefaults } = require("./settings.js");
@@ -7,6 +8,7 @@ const { parseDefaults } = require("./settings.js");
 class OfflineRegistry {
   instance = "offline";
   #mode;
+  #groups = new ConsumerGroups();
   #release = 0;
   /** @type {Map<string, Integration>} */
   #integrations = new Map();
@@ -36,7 +38,7 @@ class OfflineRegistry {
 
   /** @param {string} name */
   #getOrCreate(name) {
-    const integration = this.#integrations.get(name) ?? new Integration(name, this.#mode);
+    const integration = this.#integrations.get(name) ?? new Integration(name, this.#mode, this.#groups);
     this.#integrations.set(name, integration);
     return integration;
   }

@@ -3,6 +3,7 @@
 /** @import { RegistryOptions } from "./api.js" */
 const { randomBytes } = require("./builtins.js").crypto;
 const { hostname } = require("./builtins.js").os;
+const { ConsumerGroups } = require("./consumer-groups.js");
 const { sendAtExit } = require("./exit.js");
 const { Follower } = require("./follower.js");
 const { Integration, START_WAIT_MS } = require("./integration.js");
@@ -26,6 +27,7 @@ class Registry {
   #stream;
   #reporter;
   #tokenCheck;
+  #groups = new ConsumerGroups();
   /** @type {Map<string, Follower>} */
   #followers = new Map();
   /** @type {Promise<void> | undefined} */
@@ -91,7 +93,7 @@ class Registry {
     if (typeof name !== "string" || !NAME.test(name))
       throw new TypeError(`"${name}" is not the name of an integration`);
     const { mode, logger } = this.#options;
-    const integration = new Integration(name, mode, logger, () => this.#reporter.reportSoon());
+    const integration = new Integration(name, mode, this.#groups, logger, () => this.#reporter.reportSoon());
     const defaults = this.#defaults.find((settings) => settings.integration === name);
     if (defaults) integration.apply(defaults);
     return integration;

@@ -17,6 +17,7 @@ const { SDK } = require("./version.js");
 const GATHER_MS = 50;
 const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false, wholeCalls: false };
 const WITH_WHOLE_CALLS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
+const WITH_MESSAGES = { ...WITH_WHOLE_CALLS, refused: true, messages: true };
 const MAX_WARNINGS = 200;
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
@@ -71,6 +72,7 @@ class Reporter {
     const fullBodies = this.#fields.wholeCalls
       ? undefined
       : {
+          accepts_messages: JSON.stringify(this.#buildReport(true, WITH_MESSAGES)),
           accepts_refused: JSON.stringify(this.#buildReport(true, { ...WITH_WHOLE_CALLS, refused: true })),
           accepts_whole_calls: JSON.stringify(this.#buildReport(true, WITH_WHOLE_CALLS)),
         };
@@ -124,6 +126,7 @@ class Reporter {
       callerTimeouts: reply.accepts_caller_timeouts === true,
       wholeCalls: reply.accepts_whole_calls === true,
       refused: reply.accepts_refused === true,
+      messages: reply.accepts_messages === true,
       mergesUnserved: reply.accepts_whole_calls !== true,
     };
     if (Array.isArray(reply.warnings)) this.#logOnce(reply.warnings.map(String));

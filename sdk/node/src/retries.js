@@ -1,7 +1,7 @@
 "use strict";
 
 /** Decides what the result of an attempt means under a contract. No I/O. */
-/** @import { Contract, ErrorRow } from "./api.js" */
+/** @import { Contract, ErrorRow, TopicRetry } from "./api.js" */
 /** @import { Outcome } from "./attempt.js" */
 const { RedirectError } = require("./errors.js");
 const { FINAL_ACTIONS, NO_LIMIT_MS, REFRESH_ACTION, RETRY_ACTIONS } = require("./settings.js");
@@ -40,6 +40,11 @@ function isRetryable({ retry }, { response, status, error }, row) {
 function computeDelayMs({ retry }, { response }, retries) {
   const requestedMs = response && parseRetryAfterMs(response);
   if (requestedMs !== undefined) return requestedMs * pickBetween(1, 1.1);
+  return pickDelayMs(retry, retries);
+}
+
+/** @param {TopicRetry} retry a call's or a topic's @param {number} retries how many were made */
+function pickDelayMs(retry, retries) {
   const maxMs = retry.delaysMs[Math.min(retries, retry.delaysMs.length - 1)];
   return retry.jitter === "none" ? maxMs : pickBetween(retry.jitter === "equal" ? maxMs / 2 : 0, maxMs);
 }
@@ -54,4 +59,5 @@ exports.asksTooLong = asksTooLong;
 exports.findErrorRow = findErrorRow;
 exports.isFailure = isFailure;
 exports.isRetryable = isRetryable;
+exports.pickDelayMs = pickDelayMs;
 exports.computeDelayMs = computeDelayMs;

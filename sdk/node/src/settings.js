@@ -17,6 +17,7 @@ const PARAMETERS = /(?:\{[^{}/]*\})+/;
 const PERCENT = /^\d{1,3}(?:\.\d{1,6})?$/;
 const DURATION = /^P(?:(\d{1,5})W)?(?:(\d{1,5})D)?(?:T(?:(\d{1,5})H)?(?:(\d{1,6})M)?(?:(\d{1,8})S)?)?$/;
 const DURATION_UNITS_MS = [7 * DAY_MS, DAY_MS, 3_600_000, 60_000, 1_000];
+const JITTERS = ["full", "equal", "none"];
 const LIMIT_ACTIONS = ["reject_with_retry_after", "reject_immediately", "reject_and_contact_support", "wait"];
 const LIMITS = /** @type {const} */ ([
   ["requests_per_minute", 60, 10_000_000, "requests_per_minute_action", "reject_with_retry_after"],
@@ -145,7 +146,7 @@ function parseRetry(fields) {
   return {
     maxRetries: fields.integer("max_retries", 0, 10) ?? 0,
     delaysMs: delaysMs.length ? delaysMs : [200, 400, 800, 1_600, 3_200],
-    jitter: fields.choice("jitter", ["full", "equal", "none"]) ?? "full",
+    jitter: fields.choice("jitter", JITTERS) ?? "full",
     onStatuses: fields.list("retry_on_statuses", (items, index) => items.integer(index, 100, 599)),
     onNetworkErrors: fields.boolean("retry_on_network_errors") ?? false,
     attemptTimeoutMs: fields.integer("attempt_timeout_ms", 1, DAY_MS),
@@ -188,6 +189,7 @@ function parseErrorRow(row) {
 /** @param {Fields} fields @param {string} name @returns {api.Topic} */
 function parseTopic(fields, name) {
   const window = fields.text("deduplication_window", DURATION)?.match(DURATION)?.slice(1);
+  const retry = parseTopicRetry(fields.object("retry"));
   return {
     name,
     broker: fields.text("broker"),
@@ -195,7 +197,16 @@ function parseTopic(fields, name) {
     deadLetter: fields.text("dead_letter"),
     ordering: fields.text("ordering"),
     deduplicationWindowMs: window?.reduce((sum, count, unit) => sum + Number(count ?? 0) * DURATION_UNITS_MS[unit], 0),
+    ...(retry && { retry }),
   };
+}
+
+/** @param {Fields} fields @returns {api.TopicRetry | undefined} */
+function parseTopicRetry(fields) {
+  const maxRetries = fields.integer("max_retries", 0, 100);
+  if (maxRetries === undefined) return undefined;
+  const delaysMs = fields.list("delays_ms", (items, index) => items.integer(index, 0, DAY_MS));
+  return { maxRetries, delaysMs: delaysMs.length ? delaysMs : [0], jitter: fields.choice("jitter", JITTERS) ?? "none" };
 }
 
 /** @param {Fields} fields @param {api.Mode} mode */

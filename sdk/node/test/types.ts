@@ -14,4 +14,11 @@ export async function usage(registry: api.Registry, pool: Pool) {
   new api.OfflineRegistry({}) satisfies api.Registry;
   await new api.ProcessedEvents(pool).processOnce("1", "workers", (client) => client.query("SELECT 1"));
   await new api.ProcessedEvents<PoolClient>(pool).processOnce("1", "workers", (client) => client.escapeLiteral(""));
+  const consumer = integration.consumer("workers", ["orders"]);
+  const delivery = { topic: "orders", eventId: "1", tryNumber: 1 };
+  const outcome = await consumer.handle(pool, delivery, (client) => client.query("SELECT 1"));
+  if (outcome.action === "retry") outcome.delayMs satisfies number;
+  await consumer.handle<PoolClient>(pool, delivery, (client) => client.escapeLiteral(""));
+  await consumer.handle(await pool.connect(), delivery, (client) => client.escapeLiteral(""));
+  await consumer.forget(pool);
 }

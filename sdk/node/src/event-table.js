@@ -1,0 +1,78 @@
+"use strict";
+
+/** @typedef {Pick<import("./api.js").PoolClient, "query">} Queryable */
+const { createHash } = require("./builtins.js").crypto;
+
+const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
+const ANY_SOURCE_ROW = `source:${"_".repeat(32)}:${"_".repeat(32)}`;
+
+/**
+ * The event's ID is inserted before the effect, so a second worker with the same event waits for the first one.
+ *
+ * An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any such
+ * row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
+ */
+class EventTable {
+  constructor(table = "processed_events") {
+    if (!/^[a-z_]\w*(\.[a-z_]\w*)?$/i.test(table)) throw new TypeError(`"${table}" is not the name of a table`);
+    this.name = table;
+    this.schema = `CREATE TABLE IF NOT EXISTS ${table} (
+      event_id varchar(500) NOT NULL,
+      consumer_group varchar(200) NOT NULL,
+      processed_at timestamp NOT NULL,
+      PRIMARY KEY (event_id, consumer_group)
+    )`;
+  }
+
+  /**
+   * Stores the event, and returns whether it is new.
+   * @param {Queryable} client @param {string} eventId @param {string} group @param {string | undefined} source
+   */
+  async claim(client, eventId, group, source) {
+    if (!source) return this.#insert(client, eventId, group);
+    const prefix = buildSourcePrefix(group);
+    const sourceGroup = prefix + hash(source);
+    if (!(await this.#insert(client, eventId, sourceGroup))) return false;
+    if (await this.#insert(client, eventId, group)) return true;
+    const withdrawal = `DELETE FROM ${this.name} WHERE event_id = $1 AND consumer_group = $2 AND NOT EXISTS
+      (SELECT 1 FROM ${this.name} WHERE event_id = $1 AND consumer_group <> $2 AND consumer_group LIKE $3)`;
+    const { rowCount } = await client.query(withdrawal, [eventId, sourceGroup, `${prefix}%`]);
+    return !rowCount;
+  }
+
+  /** @param {Queryable} client @param {string} eventId @param {string} group */
+  async #insert(client, eventId, group) {
+    const insert = `INSERT INTO ${this.name} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
+    const { rowCount } = await client.query(`${insert} ON CONFLICT DO NOTHING`, [eventId, group]);
+    return Boolean(rowCount);
+  }
+
+  /** @param {Queryable} client @param {number} windowMs @param {string | undefined} group */
+  async deleteOlder(client, windowMs, group) {
+    const statement = `DELETE FROM ${this.name} WHERE processed_at < ${UTC_NOW} - $1 * interval '1 millisecond'`;
+    const ownRows = "(consumer_group = $2 OR consumer_group LIKE $3)";
+    const { rowCount } = group
+      ? await client.query(`${statement} AND ${ownRows}`, [windowMs, group, `${buildSourcePrefix(group)}%`])
+      : await client.query(statement, [windowMs]);
+    return rowCount ?? 0;
+  }
+
+  /** @param {Queryable} client */
+  async hasSeveralGroups(client) {
+    const groups = `SELECT DISTINCT consumer_group FROM ${this.name} WHERE consumer_group NOT LIKE $1 LIMIT 2`;
+    const { rowCount } = await client.query(groups, [ANY_SOURCE_ROW]);
+    return rowCount === 2;
+  }
+}
+
+/** @param {string} group */
+function buildSourcePrefix(group) {
+  return `source:${hash(group)}:`;
+}
+
+/** @param {string} text */
+function hash(text) {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}
+
+exports.EventTable = EventTable;
