@@ -34,6 +34,16 @@ final class Backoff {
     return ThreadLocalRandom.current().nextLong(low, high + 1);
   }
 
+  /** Returns the signed delay of a call or a message that has had this many retries. */
+  static long pickDelayMs(List<Integer> delaysMs, Contract.Jitter jitter, int retries) {
+    long max = delaysMs.get(Math.min(retries, delaysMs.size() - 1));
+    return switch (jitter) {
+      case FULL -> pickBetween(0, max);
+      case EQUAL -> pickBetween(max / 2, max);
+      case NONE -> max;
+    };
+  }
+
   /** Adds up to a tenth, so that clients that were told the same delay don't return together. */
   static long pickAtLeast(long ms) {
     return pickBetween(ms, ms + ms / 10);

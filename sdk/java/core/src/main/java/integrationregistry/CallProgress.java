@@ -349,12 +349,6 @@ final class CallProgress {
   }
 
   private long computeDelayMs() {
-    List<Integer> delays = contract.retry().delaysMs();
-    long max = delays.get(Math.min(retries, delays.size() - 1));
-    return switch (contract.retry().jitter()) {
-      case FULL -> Backoff.pickBetween(0, max);
-      case EQUAL -> Backoff.pickBetween(max / 2, max);
-      case NONE -> max;
-    };
+    return Backoff.pickDelayMs(contract.retry().delaysMs(), contract.retry().jitter(), retries);
   }
 }

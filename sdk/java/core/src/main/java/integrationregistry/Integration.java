@@ -43,6 +43,8 @@ public final class Integration {
   public enum BreakerState { CLOSED, OPEN, HALF_OPEN, FORCED_OPEN, FORCED_CLOSED }
 
   final BlockingQueue<Long> resolvedAttempts = new LinkedBlockingQueue<>(MAX_RESOLVED_ATTEMPTS);
+  final MessageCounts messageCounts = new MessageCounts();
+  final ConsumerGroups consumerGroups;
   final Runnable reportSoon;
   volatile String problem;
 
@@ -67,13 +69,15 @@ public final class Integration {
       CircuitBreakerRegistry circuitBreakers,
       Executor notifier,
       Runnable reportSoon,
-      UsedContracts usedContracts) {
+      UsedContracts usedContracts,
+      ConsumerGroups consumerGroups) {
     this.name = name;
     this.mode = mode;
     this.circuitBreakers = circuitBreakers;
     this.notifier = notifier;
     this.reportSoon = reportSoon;
     this.usedContracts = usedContracts;
+    this.consumerGroups = consumerGroups;
   }
 
   public String name() {
@@ -155,6 +159,21 @@ public final class Integration {
     });
   }
 
+  /** Returns the consumer of a group. Name all topics that the group reads. It needs no settings. */
+  public LiveConsumer consumer(String group, List<String> topics) {
+    return consumer(group, topics, EventTable.DEFAULT_NAME);
+  }
+
+  /** The same with another table than {@code processed_events}. */
+  public LiveConsumer consumer(String group, List<String> topics, String table) {
+    return new LiveConsumer(this, group, topics, new EventTable(table));
+  }
+
+  /** Returns a topic's settings, if any apply. */
+  Optional<Settings.Topic> findTopic(String topic) {
+    return Optional.ofNullable(mode == Mode.OFF ? null : settings).map(current -> current.topics().get(topic));
+  }
+
   public BreakerState breakerState(String contract) {
     return gate(contract).breakerStatus().state();
   }
@@ -216,6 +235,9 @@ public final class Integration {
   /** Returns this integration's part of an instance report. */
   synchronized ObjectNode report(Reporter.OptionalFields fields, boolean isLast) {
     ObjectNode report = Field.JSON.createObjectNode().putPOJO("refused", refusal).putNull("release");
+    if (fields.messages()) {
+      messageCounts.addTo(report);
+    }
     if (settings == null) {
       return report;
     }

@@ -14,6 +14,7 @@ final class LiveRegistry implements Registry {
   private static final int TOKEN_CHECK_MS = 10_000;
 
   final UsedContracts usedContracts = new UsedContracts();
+  private final ConsumerGroups consumerGroups = new ConsumerGroups();
   private final Map<String, Follower> followers = new ConcurrentHashMap<>();
   private final Mode mode;
   private final Map<String, String> defaults;
@@ -101,8 +102,8 @@ final class LiveRegistry implements Registry {
     if (!name.matches("[a-z0-9][a-z0-9.-]{0,99}")) {
       throw new IllegalArgumentException("\"" + name + "\" is not the name of an integration");
     }
-    var integration =
-        new Integration(name, mode, circuitBreakers, Threads.inOrder(), reporter::reportSoon, usedContracts);
+    var integration = new Integration(
+        name, mode, circuitBreakers, Threads.inOrder(), reporter::reportSoon, usedContracts, consumerGroups);
     if (defaults.containsKey(name)) {
       integration.apply(new SettingsParser(mode).parseDefaults(name, defaults.get(name)));
     }

@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** A registry without network access, for tests and for the mode off. */
 public final class OfflineRegistry implements Registry {
   final UsedContracts usedContracts = new UsedContracts();
+  private final ConsumerGroups consumerGroups = new ConsumerGroups();
   private final Map<String, Integration> integrations = new ConcurrentHashMap<>();
   private final Mode mode;
 
@@ -27,9 +28,8 @@ public final class OfflineRegistry implements Registry {
 
   @Override
   public Integration integration(String name) {
-    return integrations.computeIfAbsent(
-        name,
-        key -> new Integration(key, mode, CircuitBreakerRegistry.ofDefaults(), Runnable::run, () -> {}, usedContracts));
+    return integrations.computeIfAbsent(name, key -> new Integration(
+        key, mode, CircuitBreakerRegistry.ofDefaults(), Runnable::run, () -> {}, usedContracts, consumerGroups));
   }
 
   @Override

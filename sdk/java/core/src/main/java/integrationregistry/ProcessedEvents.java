@@ -1,15 +1,8 @@
 package integrationregistry;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.time.Duration;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
-import java.util.HexFormat;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,13 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles each event once. Its ID is inserted before the effect, in the same transaction, so a second worker with the
  * same event waits for the first one.
- *
- * <p>An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any
- * such row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
  */
 public final class ProcessedEvents {
-  private static final String UNIQUE_VIOLATION = "23505";
-  private static final String ANY_SOURCE_ROW = "source:" + "_".repeat(32) + ":" + "_".repeat(32);
   private static final Logger LOG = LoggerFactory.getLogger(ProcessedEvents.class);
 
   public enum Result { DONE, DUPLICATE }
@@ -35,29 +23,20 @@ public final class ProcessedEvents {
   }
 
   private final DataSource database;
-  private final String table;
+  private final EventTable table;
 
   public ProcessedEvents(DataSource database) {
-    this(database, "processed_events");
+    this(database, EventTable.DEFAULT_NAME);
   }
 
   public ProcessedEvents(DataSource database, String table) {
-    if (!table.matches("[A-Za-z_]\\w*(\\.[A-Za-z_]\\w*)?")) {
-      throw new IllegalArgumentException("\"" + table + "\" is not the name of a table");
-    }
     this.database = database;
-    this.table = table;
+    this.table = new EventTable(table);
   }
 
   /** Returns the statement that creates the table. */
   public String schema() {
-    return """
-        CREATE TABLE IF NOT EXISTS %s (
-          event_id varchar(500) NOT NULL,
-          consumer_group varchar(200) NOT NULL,
-          processed_at timestamp NOT NULL,
-          PRIMARY KEY (event_id, consumer_group)
-        )""".formatted(table);
+    return table.schema();
   }
 
   /** Runs the effect unless the group has processed the event. Acknowledge the message after either result. */
@@ -70,19 +49,14 @@ public final class ProcessedEvents {
     if (eventId == null || eventId.isEmpty() || group == null || group.isEmpty()) {
       throw new IllegalArgumentException("an event needs an ID, and a consumer needs a group");
     }
-    boolean hasSource = source != null && !source.isEmpty();
-    String ownGroup = hasSource ? buildSourcePrefix(group) + hash(source) : group;
-    LocalDateTime now = LocalDateTime.now(ZoneOffset.UTC);
+    var claim = new EventTable.Claim(eventId, source, group);
     try (Connection connection = database.getConnection();
         var transaction = new Transaction(connection)) {
-      if (!insert(connection, eventId, ownGroup, now)) {
-        return Result.DUPLICATE;
-      }
-      if (hasSource && !claimId(connection, eventId, group, now)) {
+      if (!table.store(connection, claim)) {
         return Result.DUPLICATE;
       }
       effect.run(connection);
-      requireStored(connection, eventId, ownGroup);
+      table.requireStored(connection, claim);
       transaction.commit();
       return Result.DONE;
     }
@@ -96,98 +70,23 @@ public final class ProcessedEvents {
     if (group == null || group.isEmpty()) {
       throw new IllegalArgumentException("the name of the group is empty");
     }
-    return deleteOlder(window, " AND (consumer_group = ? OR consumer_group LIKE ?)", group,
-        buildSourcePrefix(group) + "%");
+    return deleteOlder(window, group);
   }
 
   /** Does the same for every group, and logs a warning if the table holds several. */
   public int forget(Duration window) throws SQLException {
-    return deleteOlder(window, "");
+    return deleteOlder(window, null);
   }
 
-  private int deleteOlder(Duration window, String groupCondition, String... groups) throws SQLException {
-    String sql = "DELETE FROM " + table + " WHERE processed_at < ?" + groupCondition;
+  private int deleteOlder(Duration window, String group) throws SQLException {
     try (Connection connection = database.getConnection();
-        var transaction = new Transaction(connection);
-        var delete = connection.prepareStatement(sql)) {
-      if (groups.length == 0) {
-        warnOfSeveralGroups(connection);
+        var transaction = new Transaction(connection)) {
+      if (group == null && table.hasSeveralGroups(connection)) {
+        LOG.warn("{} holds several consumer groups, and forget deletes the IDs of all: name the group", table.name());
       }
-      delete.setObject(1, LocalDateTime.now(ZoneOffset.UTC).minus(window));
-      for (int index = 0; index < groups.length; index++) {
-        delete.setString(index + 2, groups[index]);
-      }
-      int deletedCount = delete.executeUpdate();
+      int deletedCount = table.deleteOlder(connection, window, group);
       transaction.commit();
       return deletedCount;
-    }
-  }
-
-  private void warnOfSeveralGroups(Connection connection) throws SQLException {
-    String sql = "SELECT DISTINCT consumer_group FROM " + table + " WHERE consumer_group NOT LIKE ?";
-    try (var select = connection.prepareStatement(sql)) {
-      select.setString(1, ANY_SOURCE_ROW);
-      var groups = select.executeQuery();
-      if (groups.next() && groups.next()) {
-        LOG.warn("{} holds several consumer groups, and forget deletes the IDs of all: name the group", table);
-      }
-    }
-  }
-
-  /** Stores the ID itself, after the source's row. Returns false if it had been stored without a source. */
-  private boolean claimId(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
-    Savepoint beforeInsert = connection.setSavepoint();
-    if (insert(connection, eventId, group, now)) {
-      return true;
-    }
-    connection.rollback(beforeInsert);
-    String sql = "SELECT count(*) FROM " + table + " WHERE event_id = ? AND consumer_group LIKE ?";
-    try (var select = connection.prepareStatement(sql)) {
-      select.setString(1, eventId);
-      select.setString(2, buildSourcePrefix(group) + "%");
-      var sources = select.executeQuery();
-      return sources.next() && sources.getInt(1) > 1;
-    }
-  }
-
-  private static String buildSourcePrefix(String group) {
-    return "source:" + hash(group) + ":";
-  }
-
-  private static String hash(String text) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-      return HexFormat.of().formatHex(digest, 0, 16);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
-  }
-
-  private boolean insert(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
-    String sql = "INSERT INTO " + table + " (event_id, consumer_group, processed_at) VALUES (?, ?, ?)";
-    try (var insert = connection.prepareStatement(sql)) {
-      insert.setString(1, eventId);
-      insert.setString(2, group);
-      insert.setObject(3, now);
-      insert.executeUpdate();
-      return true;
-    } catch (SQLException e) {
-      if (UNIQUE_VIOLATION.equals(e.getSQLState())) {
-        return false;
-      }
-      throw e;
-    }
-  }
-
-  /** Also fails if the effect caught an error, after which PostgreSQL would silently commit nothing. */
-  private void requireStored(Connection connection, String eventId, String group) throws SQLException {
-    String sql = "SELECT 1 FROM " + table + " WHERE event_id = ? AND consumer_group = ?";
-    try (var select = connection.prepareStatement(sql)) {
-      select.setString(1, eventId);
-      select.setString(2, group);
-      if (!select.executeQuery().next()) {
-        throw new SQLException("the effect rolled back the transaction that holds the event's ID");
-      }
     }
   }
 

@@ -35,9 +35,10 @@ final class Reporter {
       boolean attempts,
       boolean callerTimeouts,
       boolean refused,
+      boolean messages,
       boolean wholeCalls,
       boolean mergesUnserved) {
-    static final OptionalFields NONE = new OptionalFields(false, false, false, false, false, false);
+    static final OptionalFields NONE = new OptionalFields(false, false, false, false, false, false, false);
 
     static OptionalFields parse(JsonNode reply) {
       boolean wholeCalls = reply.path("accepts_whole_calls").booleanValue();
@@ -46,12 +47,13 @@ final class Reporter {
           reply.path("accepts_attempts").booleanValue(),
           reply.path("accepts_caller_timeouts").booleanValue(),
           reply.path("accepts_refused").booleanValue(),
+          reply.path("accepts_messages").booleanValue(),
           wholeCalls,
           !wholeCalls);
     }
 
     OptionalFields fallBack() {
-      return new OptionalFields(false, false, false, false, false, mergesUnserved);
+      return new OptionalFields(false, false, false, false, false, false, mergesUnserved);
     }
   }
 

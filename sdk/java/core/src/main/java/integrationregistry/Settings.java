@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
@@ -18,7 +19,21 @@ public record Settings(
 
   /** A topic for events. Values that the design record doesn't state are null. */
   public record Topic(
-      String name, String broker, String key, String deadLetter, String ordering, Duration deduplicationWindow) {}
+      String name,
+      String broker,
+      String key,
+      String deadLetter,
+      String ordering,
+      Duration deduplicationWindow,
+      TopicRetry retry) {
+    public Topic(
+        String name, String broker, String key, String deadLetter, String ordering, Duration deduplicationWindow) {
+      this(name, broker, key, deadLetter, ordering, deduplicationWindow, null);
+    }
+  }
+
+  /** How often a message is tried again before it becomes a dead letter. */
+  public record TopicRetry(int maxRetries, List<Integer> delaysMs, Contract.Jitter jitter) {}
 
   /** The tracing headers that are sent with each call. */
   public record TracingHeaders(boolean requestId, boolean traceparent, double samplingPercent) {}

@@ -196,7 +196,19 @@ final class SettingsParser {
         topic.get("key").text(),
         topic.get("dead_letter").text(),
         topic.get("ordering").text(),
-        parseDuration(topic.get("deduplication_window")));
+        parseDuration(topic.get("deduplication_window")),
+        parseTopicRetry(topic.get("retry")));
+  }
+
+  private static Settings.TopicRetry parseTopicRetry(Field retry) {
+    if (retry.get("max_retries").isAbsent()) {
+      return null;
+    }
+    List<Integer> delaysMs = retry.get("delays_ms").list(delay -> (int) delay.number(0, DAY_MS));
+    return new Settings.TopicRetry(
+        (int) retry.get("max_retries").number(0, 100),
+        delaysMs.isEmpty() ? List.of(0) : delaysMs,
+        retry.get("jitter").choice(Contract.Jitter.class, Contract.Jitter.NONE));
   }
 
   /** Unlike Duration.parse, this reads weeks. */

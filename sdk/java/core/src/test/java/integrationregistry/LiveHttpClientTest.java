@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 /** What is particular to Java. The behaviour that all SDKs share is tested by sdk/contract. */
 class LiveHttpClientTest {
   private final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
-  private final Integration integration =
-      new Integration("orders", Mode.FULL, breakers, Runnable::run, () -> {}, new UsedContracts());
+  private final Integration integration = new Integration(
+      "orders", Mode.FULL, breakers, Runnable::run, () -> {}, new UsedContracts(), new ConsumerGroups());
 
   private void release(String contract) {
     String json = "{'contracts': {'api': " + contract + "}}";

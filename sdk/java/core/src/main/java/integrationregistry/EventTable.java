@@ -1,0 +1,153 @@
+package integrationregistry;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.HexFormat;
+
+/**
+ * The table of processed events, and all statements on it.
+ *
+ * <p>An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any
+ * such row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
+ */
+record EventTable(String name) {
+  static final String DEFAULT_NAME = "processed_events";
+  private static final String UNIQUE_VIOLATION = "23505";
+  private static final String ANY_SOURCE_ROW = "source:" + "_".repeat(32) + ":" + "_".repeat(32);
+
+  /** One worker's claim to an event. Its time tells it from another worker's. */
+  record Claim(String eventId, String source, String group, LocalDateTime claimedAt) {
+    Claim(String eventId, String source, String group) {
+      this(eventId, source, group, LocalDateTime.now(ZoneOffset.UTC).truncatedTo(ChronoUnit.MICROS));
+    }
+
+    boolean hasSource() {
+      return source != null && !source.isEmpty();
+    }
+
+    String ownGroup() {
+      return hasSource() ? buildSourcePrefix(group) + hash(source) : group;
+    }
+  }
+
+  EventTable {
+    if (!name.matches("[A-Za-z_]\\w*(\\.[A-Za-z_]\\w*)?")) {
+      throw new IllegalArgumentException("\"" + name + "\" is not the name of a table");
+    }
+  }
+
+  String schema() {
+    return """
+        CREATE TABLE IF NOT EXISTS %s (
+          event_id varchar(500) NOT NULL,
+          consumer_group varchar(200) NOT NULL,
+          processed_at timestamp NOT NULL,
+          PRIMARY KEY (event_id, consumer_group)
+        )""".formatted(name);
+  }
+
+  /** Returns whether the event is new. If it isn't, the transaction must be rolled back. */
+  boolean store(Connection connection, Claim claim) throws SQLException {
+    if (!insert(connection, claim.eventId(), claim.ownGroup(), claim.claimedAt())) {
+      return false;
+    }
+    return !claim.hasSource() || claimId(connection, claim.eventId(), claim.group(), claim.claimedAt());
+  }
+
+  /** Also fails if the effect caught an error, after which PostgreSQL would silently commit nothing. */
+  void requireStored(Connection connection, Claim claim) throws SQLException {
+    if (!hasRow(connection, "", claim.eventId(), claim.ownGroup())) {
+      throw new SQLException("the effect rolled back the transaction that holds the event's ID");
+    }
+  }
+
+  /** Returns whether this very claim is stored, and not another worker's. */
+  boolean holds(Connection connection, Claim claim) throws SQLException {
+    return hasRow(connection, " AND processed_at = ?", claim.eventId(), claim.ownGroup(), claim.claimedAt());
+  }
+
+  /** Deletes the IDs of one group, or of all if the group is null. */
+  int deleteOlder(Connection connection, Duration window, String group) throws SQLException {
+    String ownRows = group == null ? "" : " AND (consumer_group = ? OR consumer_group LIKE ?)";
+    try (var delete = connection.prepareStatement("DELETE FROM " + name + " WHERE processed_at < ?" + ownRows)) {
+      delete.setObject(1, LocalDateTime.now(ZoneOffset.UTC).minus(window));
+      if (group != null) {
+        delete.setString(2, group);
+        delete.setString(3, buildSourcePrefix(group) + "%");
+      }
+      return delete.executeUpdate();
+    }
+  }
+
+  boolean hasSeveralGroups(Connection connection) throws SQLException {
+    String sql = "SELECT DISTINCT consumer_group FROM " + name + " WHERE consumer_group NOT LIKE ?";
+    try (var select = connection.prepareStatement(sql)) {
+      select.setString(1, ANY_SOURCE_ROW);
+      var groups = select.executeQuery();
+      return groups.next() && groups.next();
+    }
+  }
+
+  private boolean hasRow(Connection connection, String condition, Object... parameters) throws SQLException {
+    String sql = "SELECT 1 FROM " + name + " WHERE event_id = ? AND consumer_group = ?" + condition;
+    try (var select = connection.prepareStatement(sql)) {
+      for (int index = 0; index < parameters.length; index++) {
+        select.setObject(index + 1, parameters[index]);
+      }
+      return select.executeQuery().next();
+    }
+  }
+
+  /** Stores the ID itself, after the source's row. Returns false if it had been stored without a source. */
+  private boolean claimId(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
+    Savepoint beforeInsert = connection.setSavepoint();
+    if (insert(connection, eventId, group, now)) {
+      return true;
+    }
+    connection.rollback(beforeInsert);
+    String sql = "SELECT count(*) FROM " + name + " WHERE event_id = ? AND consumer_group LIKE ?";
+    try (var select = connection.prepareStatement(sql)) {
+      select.setString(1, eventId);
+      select.setString(2, buildSourcePrefix(group) + "%");
+      var sources = select.executeQuery();
+      return sources.next() && sources.getInt(1) > 1;
+    }
+  }
+
+  private static String buildSourcePrefix(String group) {
+    return "source:" + hash(group) + ":";
+  }
+
+  private static String hash(String text) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+      return HexFormat.of().formatHex(digest, 0, 16);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  private boolean insert(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
+    String sql = "INSERT INTO " + name + " (event_id, consumer_group, processed_at) VALUES (?, ?, ?)";
+    try (var insert = connection.prepareStatement(sql)) {
+      insert.setString(1, eventId);
+      insert.setString(2, group);
+      insert.setObject(3, now);
+      insert.executeUpdate();
+      return true;
+    } catch (SQLException e) {
+      if (UNIQUE_VIOLATION.equals(e.getSQLState())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package integrationregistry;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a group's handlers with the deduplication and the tries of their topics. It never sleeps, acknowledges,
+ * publishes or forgets by itself. Threads can share it.
+ */
+public final class LiveConsumer {
+  private static final Logger LOG = LoggerFactory.getLogger(LiveConsumer.class);
+  private static final Pattern GROUP = Pattern.compile("\\P{C}{1,200}");
+  private static final Pattern TOPIC = Pattern.compile("\\P{C}{1,300}");
+  private static final Pattern EVENT_ID = Pattern.compile("[^\\x00\\p{Cs}]{1,500}");
+
+  public enum Action { DONE, DUPLICATE, RETRY, DEAD_LETTER }
+
+  /**
+   * One delivery of an event.
+   *
+   * @param eventId without a usable one, the message is a dead letter, or an error if no tries are signed
+   * @param tryNumber a number from 1, or the value of the header {@code x-registry-try}. Null means 1
+   * @param source the event's CloudEvents source, or null: the same ID from another source is another event
+   */
+  public record Delivery(String topic, String eventId, Object tryNumber, String source) {
+    public Delivery(String topic, String eventId, Object tryNumber) {
+      this(topic, eventId, tryNumber, null);
+    }
+  }
+
+  /**
+   * What to do with the message.
+   *
+   * @param delay the wait before a retry, or else null
+   * @param deadLetter the record's queue for a dead letter, or else null
+   * @param headers lay them over the message's own when you publish it again
+   * @param error why the try failed, what a hook threw after the commit, or null
+   */
+  public record Outcome(
+      Action action, Duration delay, String deadLetter, Map<String, String> headers, Throwable error) {}
+
+  /** The work for an event. It must stay in the consumer's transaction, and not commit it. */
+  @FunctionalInterface
+  public interface Handler<T, E extends Exception> {
+    void handle(T transaction) throws E, SQLException;
+  }
+
+  private final Integration integration;
+  private final String group;
+  private final List<String> topics;
+  private final EventTable table;
+
+  LiveConsumer(Integration integration, String group, List<String> topics, EventTable table) {
+    if (!matches(GROUP, group)) {
+      throw new IllegalArgumentException("a group needs a name of 1 to 200 printable characters");
+    }
+    if (topics.isEmpty() || !topics.stream().allMatch(topic -> matches(TOPIC, topic))) {
+      throw new IllegalArgumentException("a consumer needs topics, each of 1 to 300 printable characters");
+    }
+    this.integration = integration;
+    this.group = group;
+    this.topics = List.copyOf(topics);
+    this.table = table;
+    topics.forEach(topic -> integration.consumerGroups.add(table, group, integration, topic));
+  }
+
+  /** Returns the statement that creates the table. */
+  public String schema() {
+    return table.schema();
+  }
+
+  /**
+   * Claims the event's ID and runs the handler in one new transaction. Any exception rolls back both, also a checked
+   * one. If no tries are signed, that exception is thrown as it is.
+   */
+  public <T, E extends Exception> Outcome handle(
+      ConsumerTransactions<T> transactions, Delivery delivery, Handler<T, E> handler) throws E, SQLException {
+    Objects.requireNonNull(handler, "handler");
+    if (!topics.contains(delivery.topic())) {
+      throw new IllegalArgumentException("\"" + delivery.topic() + "\" is not a topic of this consumer");
+    }
+    if (!matches(EVENT_ID, delivery.eventId())) {
+      var error = new IllegalArgumentException("an event needs an ID of 1 to 500 characters, without NUL");
+      return decideAfterFailure(delivery, error, true);
+    }
+    var claim = new EventTable.Claim(delivery.eventId(), delivery.source(), group);
+    MessageTry.Ending ending = new MessageTry<>(transactions, table, claim).run(handler);
+    return switch (ending.state()) {
+      case COMMITTED -> finish(delivery, ending.error());
+      case DUPLICATE -> count(delivery, new Outcome(Action.DUPLICATE, null, null, Map.of(), null));
+      case FAILED -> decideAfterFailure(delivery, ending.error(), false);
+      case UNDECIDED -> throw rethrow(ending.error());
+    };
+  }
+
+  /** The same without a framework. Only the work on the handler's connection is part of the transaction. */
+  public <E extends Exception> Outcome handle(DataSource database, Delivery delivery, Handler<Connection, E> handler)
+      throws E, SQLException {
+    return handle(() -> new JdbcTransaction(database), delivery, handler);
+  }
+
+  /**
+   * Deletes the IDs that are older than the longest window of the group's topics, and returns the number of rows. It
+   * deletes nothing while a window is unknown.
+   */
+  public int forget(ConsumerTransactions<?> transactions) throws SQLException {
+    Optional<Duration> window = integration.consumerGroups.findLongestWindow(table, group);
+    if (window.isEmpty()) {
+      return 0;
+    }
+    try (var transaction = transactions.begin()) {
+      int deletedCount = table.deleteOlder(transaction.connection(), window.get(), group);
+      transaction.commit(() -> {});
+      return deletedCount;
+    }
+  }
+
+  /** The same without a framework. */
+  public int forget(DataSource database) throws SQLException {
+    ConsumerTransactions<Connection> transactions = () -> new JdbcTransaction(database);
+    return forget(transactions);
+  }
+
+  private Outcome finish(Delivery delivery, Throwable hookError) {
+    Outcome outcome = count(delivery, new Outcome(Action.DONE, null, null, Map.of(), hookError));
+    if (hookError != null) {
+      rethrowUnlessSigned(delivery, hookError);
+      LOG.warn("{}: a message is processed, but a hook failed after the commit", delivery.topic(), hookError);
+    }
+    return outcome;
+  }
+
+  private Outcome decideAfterFailure(Delivery delivery, Throwable error, boolean isFinal) {
+    Settings.Topic topic = rethrowUnlessSigned(delivery, error);
+    Settings.TopicRetry retry = topic.retry();
+    int tryNumber = OutcomeHeaders.parseTryNumber(delivery.tryNumber());
+    if (isFinal || tryNumber > retry.maxRetries()) {
+      var headers = OutcomeHeaders.buildForDeadLetter(topic.name(), group, tryNumber, error);
+      return count(delivery, new Outcome(Action.DEAD_LETTER, null, topic.deadLetter(), headers, error));
+    }
+    Duration delay = Duration.ofMillis(Backoff.pickDelayMs(retry.delaysMs(), retry.jitter(), tryNumber - 1));
+    return count(delivery, new Outcome(Action.RETRY, delay, null, OutcomeHeaders.buildForRetry(tryNumber), error));
+  }
+
+  /** Returns the topic if it has signed tries. */
+  private Settings.Topic rethrowUnlessSigned(Delivery delivery, Throwable error) {
+    Settings.Topic topic = integration.findTopic(delivery.topic()).orElse(null);
+    if (topic == null || topic.retry() == null) {
+      throw rethrow(error);
+    }
+    return topic;
+  }
+
+  private Outcome count(Delivery delivery, Outcome outcome) {
+    integration.messageCounts.count(delivery.topic(), group, outcome.action());
+    return outcome;
+  }
+
+  private static boolean matches(Pattern pattern, String text) {
+    return text != null && pattern.matcher(text).matches();
+  }
+
+  /** A checked error comes from the handler or the database, and {@code handle} declares both. */
+  @SuppressWarnings("unchecked")
+  private static <E extends Throwable> RuntimeException rethrow(Throwable error) throws E {
+    throw (E) error;
+  }
+}

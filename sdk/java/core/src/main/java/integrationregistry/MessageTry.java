@@ -1,0 +1,105 @@
+package integrationregistry;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs one try of a message in its transaction, and finds out what the database has kept of it. */
+final class MessageTry<T> {
+  private static final Logger LOG = LoggerFactory.getLogger(MessageTry.class);
+  private static final Pattern LOST_CONNECTION_STATES = Pattern.compile("08...|57P..|40003");
+  private static final int MAX_CAUSES = 50;
+
+  /** {@code UNDECIDED} says nothing about the message: the commit got no answer, or the process has to stop. */
+  enum State { COMMITTED, DUPLICATE, FAILED, UNDECIDED }
+
+  record Ending(State state, Throwable error) {}
+
+  private final ConsumerTransactions<T> transactions;
+  private final EventTable table;
+  private final EventTable.Claim claim;
+  private boolean isCommitting;
+
+  MessageTry(ConsumerTransactions<T> transactions, EventTable table, EventTable.Claim claim) {
+    this.transactions = transactions;
+    this.table = table;
+    this.claim = claim;
+  }
+
+  Ending run(LiveConsumer.Handler<T, ?> handler) throws SQLException {
+    Ending ending = runInTransaction(handler);
+    if (ending.state() == State.FAILED && hasClaimSurvived()) {
+      throw new IllegalStateException(
+          "the handler committed by itself, so the event now counts as a duplicate", ending.error());
+    }
+    return ending;
+  }
+
+  private Ending runInTransaction(LiveConsumer.Handler<T, ?> handler) throws SQLException {
+    try (var transaction = transactions.begin()) {
+      Connection connection = transaction.connection();
+      if (!table.store(connection, claim)) {
+        return new Ending(State.DUPLICATE, null);
+      }
+      // Other databases, such as H2, release a savepoint without complaint after its transaction has ended.
+      boolean isPostgres = "PostgreSQL".equals(connection.getMetaData().getDatabaseProductName());
+      Savepoint savepoint = isPostgres ? connection.setSavepoint() : null;
+      try {
+        handler.handle(transaction.handlerArgument());
+        transaction.commit(() -> {
+          requireIntact(connection, savepoint);
+          isCommitting = true;
+        });
+        return new Ending(State.COMMITTED, null);
+      } catch (Throwable error) {
+        return new Ending(transaction.isCommitted() ? State.COMMITTED : classify(error), error);
+      }
+    }
+  }
+
+  /** COMMIT reports no error in a transaction that has ended or failed. */
+  private void requireIntact(Connection connection, Savepoint savepoint) {
+    try {
+      if (savepoint == null) {
+        table.requireStored(connection, claim);
+      } else {
+        connection.releaseSavepoint(savepoint);
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException("the handler returned, but its transaction has failed or ended", e);
+    }
+  }
+
+  private State classify(Throwable error) {
+    if (Thread.currentThread().isInterrupted()) {
+      return State.UNDECIDED;
+    }
+    for (Throwable cause : Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES).toList()) {
+      boolean mustStop = cause instanceof InterruptedException || cause instanceof OutOfMemoryError;
+      if (mustStop || (isCommitting && isLostConnection(cause))) {
+        return State.UNDECIDED;
+      }
+    }
+    return State.FAILED;
+  }
+
+  /** A pool's own error about a closed connection has no state. */
+  private static boolean isLostConnection(Throwable error) {
+    return error instanceof SQLException failure
+        && (failure.getSQLState() == null || LOST_CONNECTION_STATES.matcher(failure.getSQLState()).matches());
+  }
+
+  private boolean hasClaimSurvived() {
+    try (var transaction = transactions.begin()) {
+      return table.holds(transaction.connection(), claim);
+    } catch (SQLException | RuntimeException e) {
+      LOG.warn("The rollback of a failed try can't be confirmed: {}", e.toString());
+      return false;
+    }
+  }
+}
