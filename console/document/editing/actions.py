@@ -5,7 +5,7 @@ from collections.abc import Callable
 from console.document import alert_coverage, table_layouts
 from console.document.block_form import insert_row
 from console.document.blocks.listing import build_tree
-from console.document.editing import adding, block_actions, history_actions, pasting, texts
+from console.document.editing import adding, block_actions, history_actions, layout_pasting, pasting, texts
 from console.document.editing.workspace import Workspace
 from console.document.inputs import typed_values
 from console.document.inputs.edits import TypedText
@@ -95,6 +95,11 @@ def paste_cells(work: Workspace) -> None:
     start = pasting.find_start(work.root, work.edit.place)
     if start is None:
         raise Conflict(work.describe_deletion(work.edit.place), "Nothing was pasted.")
+    if layout := layout_pasting.read_layout(start.items, work.edit.text):
+        if start.items.children:
+            work.require_seen(start.items)
+        work.outcome.remarks += layout_pasting.paste_layout(start, layout)
+        return
     earlier_identities = {row.identity for row in start.items}
     rows, remarks = pasting.paste(start, work.edit.text, work.names)
     if any(row.identity in earlier_identities for row in rows):

@@ -164,15 +164,15 @@ def _convert_cell(row: Node, column: Column, cell: str) -> dict[str, str]:
 def _describe_omissions(table: PastedTable, columns: Sequence[Column]) -> Iterator[str]:
     yield from table.losses
     if table.lines_above_header:
-        yield f"Not pasted, because they are above the header row: {_list_some(table.lines_above_header)}."
+        yield f"Not pasted, because they are above the header row: {list_some(table.lines_above_header)}."
     if table.header and table.header.unknown:
-        yield f"Not pasted, because the table has no such column: {_list_some(table.header.unknown)}."
+        yield f"Not pasted, because the table has no such column: {list_some(table.header.unknown)}."
     surplus_cells = list(filter(None, itertools.chain.from_iterable(cells[len(columns) :] for cells in table.rows)))
     if surplus_cells:
-        yield f"Not pasted, because the table has no column left: {_list_some(surplus_cells)}."
+        yield f"Not pasted, because the table has no column left: {list_some(surplus_cells)}."
 
 
-def _list_some(texts: Sequence[str]) -> str:
+def list_some(texts: Sequence[str]) -> str:
     listing = "; ".join(text[:80] for text in texts[:MAX_REPORTED])
     return listing if len(texts) <= MAX_REPORTED else f"{listing} and {len(texts) - MAX_REPORTED:,} more"
 

@@ -24,6 +24,7 @@ from pydantic_core import PydanticCustomError
 from .durations import format_seconds
 
 MAX_LIST_LENGTH = 200
+MAX_LINE_LENGTH = 300
 UNITS = {
     "_ms": "ms",
     "_seconds": "s",
@@ -211,7 +212,7 @@ def _validate_day(text: str) -> str:
 
 Day = Annotated[str, BeforeValidator(_to_day_text), Field(max_length=40), AfterValidator(_validate_day)]
 TimeZone = Annotated[str, Field(max_length=100), AfterValidator(_validate_time_zone)]
-Line = Annotated[str, Field(max_length=300), AfterValidator(_validate_one_line)]
+Line = Annotated[str, Field(max_length=MAX_LINE_LENGTH), AfterValidator(_validate_one_line)]
 Prose = Annotated[
     str, BeforeValidator(_normalize_newlines), Field(max_length=20_000), AfterValidator(_validate_printable)
 ]
