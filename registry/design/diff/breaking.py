@@ -15,6 +15,7 @@ from ..record.contracts import UNREAD_PROTOCOLS, Frame, Operation
 from ..record.events import Event
 from . import examples
 from .changes import Change
+from .files import judge_files
 from .sources import SourceComparer
 
 _ITEM = r"\[(?:\\.|[^\]\\])*\]"
@@ -58,6 +59,10 @@ _TOPIC_KIND = re.compile(rf"topics{_ITEM}\.kind")
 _BASE_URL = re.compile(rf"contracts{_ITEM}\.base_urls{_ITEM}\.url")
 _EVENT = re.compile(rf"events{_ITEM}")
 _SCOPES = re.compile(rf"contracts{_ITEM}\.authentication\.scopes")
+_TERMS = re.compile(
+    rf"(changed|removed) contracts{_ITEM}\.(protocol_name|address|through|definition\.deadline)"
+    rf"|\w+ contracts{_ITEM}\.definition\.(encryption|completeness|acknowledgement)"
+)
 _SOURCE = re.compile(rf"contracts{_ITEM}\.definition\.(proto|graphql)")
 
 
@@ -66,7 +71,12 @@ def judge_changes(
 ) -> Iterator[tuple[Change, list[Effect]]]:
     """Yield the changes that have effects on other programs, with these effects."""
     judge = _Judge(old, new, compares_base_urls=compares_base_urls)
+    file_effects = judge_files(old, new, changes)
     for change in changes:
+        if (change.kind, change.path) in file_effects:
+            if effects := file_effects[change.kind, change.path]:
+                yield change, effects
+            continue
         is_order_only = change.kind == "moved" and not re.fullmatch(_COLUMN, change.path)
         if change.kind != "reformatted" and not is_order_only and (effects := merge(judge.list_effects(change))):
             yield change, apply_modes(effects, new)
@@ -110,7 +120,7 @@ class _Judge:
         if self.compares_base_urls:
             yield from self._judge_base_url(change)
         yield from self._judge_second_event(change)
-        if self._is_beyond_comparison(change):
+        if self._is_beyond_comparison(change) or _TERMS.fullmatch(f"{change.kind} {change.path}"):
             yield Effect("not_compared", _get_subject(change), f"{change.label.split(' › ')[-1]} changed", _UNREAD)
         if change.path.endswith(".path") and change.kind == "changed" and to_key(change.before) == to_key(change.after):
             return

@@ -7,6 +7,8 @@ from ..note_markup import list_link_targets
 from ..record import DesignRecord
 from ..record.base import Part, Trait, list_fields_with
 from ..record.contracts import UNREAD_PROTOCOLS
+from .changes import compare
+from .files import judge_files
 
 _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w.-]*\w", re.IGNORECASE)
 """An address that the console may show as text, but that readers copy, or that becomes a link in an export."""
@@ -17,7 +19,9 @@ def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
     # Notes are the only definition of these protocols.
     if before.notes != after.notes and any(contract.protocol in UNREAD_PROTOCOLS for contract in before.contracts):
         return False
-    return before != after and _drop_wording(before) == _drop_wording(after)
+    if before == after or _drop_wording(before) != _drop_wording(after):
+        return False
+    return not any(judge_files(before, after, compare(before, after)).values())
 
 
 def _drop_wording(node: Any) -> Any:
