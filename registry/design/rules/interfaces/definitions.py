@@ -1,6 +1,6 @@
 """What each protocol needs: sources that can be read, exchanges and keys that agree, names and times of files."""
 
-from ...definitions import files, graphql, proto, routing, schedules, sources
+from ...definitions import due_times, files, graphql, proto, routing, schedules, sources
 from ...definitions.syntax_problems import SyntaxProblem
 from ...fields.specs import get_specs
 from ...record import labels
@@ -226,7 +226,8 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
     schedule = schedules.read(scope.part.schedule)
     for problem, fix in schedule.problems:
         yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
-    if not schedule.is_understood:
+    has_days = scope.part.deadline and due_times.read_days(scope.part.schedule, scope.part.deadline)
+    if not schedule.is_understood and not has_days:
         fix = "Write it like daily at 02:30 Europe/Amsterdam."
         yield "schedule-unread", "schedule", "No times can be calculated from this text.", fix
     if schedule.is_by_clock and not schedule.zone:

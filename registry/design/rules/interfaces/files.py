@@ -1,6 +1,6 @@
 """Files: their writer, their layout and their deadline."""
 
-from ...definitions import layouts
+from ...definitions import due_times, layouts
 from ...record import pointers
 from ...record.contracts import Definition
 from ...record.findings import Repair, Severity
@@ -59,3 +59,16 @@ def check_layout(scope: Scope[Definition]) -> MergedResults:
             "Say whether readers ignore it.",
             repair,
         )
+
+
+@rule("deadline-without-days", Severity.HINT, "A deadline without scheduled days", on=Definition)
+def check_deadline_without_days(scope: Scope[Definition]) -> RuleResults:
+    """A file is only late on a day on which it is scheduled. Without such days, nobody is told of a missing file.
+
+    Bad: the schedule “after each closing”. Good: weekdays, or Tue-Sat at 00:30 Europe/London.
+
+    Name the days in the schedule.
+    """
+    deadline = scope.part.deadline
+    if deadline and not due_times.read_days(scope.part.schedule or "", deadline):
+        yield "deadline", "The deadline can't be watched without its days.", "Write a schedule such as Mon-Fri."

@@ -2480,4 +2480,15 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             )
         ],
     ),
+    (
+        {"contracts.0.definition": {"deadline": "04:00 UTC", "schedule": "after each closing"}},
+        [
+            (
+                "deadline-without-days",
+                "contracts[payments-api].definition.deadline",
+                "The deadline can't be watched without its days.",
+                "Write a schedule such as Mon-Fri.",
+            )
+        ],
+    ),
 ]
