@@ -38,6 +38,7 @@ from api.live import (
 from api.monitoring import (
     alerts,
     badge,
+    file_deliveries,
     health,
     metrics,
     observations,
@@ -110,6 +111,7 @@ urlpatterns = [
     path(f"{INTEGRATION}/can-retire", release_checks.CanRetire.as_view(), name="api-can-retire"),
     path(f"{INTEGRATION}/scenario-results", scenario_results.ScenarioResultList.as_view(), name="api-scenario-results"),
     path(f"{INTEGRATION}/scenario-results/junit", scenario_results.JunitResults.as_view(), name="api-junit-results"),
+    path(f"{INTEGRATION}/file-deliveries", file_deliveries.FileDeliveries.as_view(), name="api-file-deliveries"),
     path(f"{INTEGRATION}/rollouts", rollouts.RolloutList.as_view(), name="api-rollouts"),
     path(f"{INTEGRATION}/rollouts/<int:key>", rollouts.RolloutDetail.as_view(), name="api-rollout"),
     path(f"{INTEGRATION}/rollouts/<int:key>/complete", rollouts.CompleteRollout.as_view(), name="api-rollout-complete"),

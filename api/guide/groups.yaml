@@ -149,6 +149,7 @@
     list_scenario_results: List test scenarios and their results
     report_scenario_results: Report test results
     report_junit_results: Report JUnit XML files
+    report_file_delivery: Report that a file has arrived
     list_pacts: List Pact files
     get_pact: Get a Pact file
     list_webhooks: List webhooks

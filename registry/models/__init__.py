@@ -47,6 +47,7 @@ from .marks import DatabaseMark
 from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedRoutes, LoadedRules, RuleReading
 from .monitoring.alerts import Alert
 from .monitoring.disruptions import Disruption, DisruptionWatch
+from .monitoring.file_deliveries import FileDelivery, FileFeed
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.messages import MessageHour

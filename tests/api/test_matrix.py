@@ -70,6 +70,7 @@ EXPECTED = {
     ("api-scenario-results", "GET"):            (401, 401, 403, 403, 200, 200),
     ("api-scenario-results", "POST"):           (401, 401, 404, 422, 403, 422),  # names no scenario
     ("api-junit-results", "POST"):              (401, 401, 404, 422, 403, 422),  # has no file
+    ("api-file-deliveries", "POST"):            (401, 401, 404, 409, 403, 403),  # has no contract for files
     ("api-monitoring", "GET"):                  (401, 401, 403, 403, 200, 200),
     ("api-monitoring-all", "GET"):              (401, 401, 403, 403, 200, 200),
     ("api-dead-letters", "GET"):                (401, 401, 403, 403, 200, 200),
@@ -222,6 +223,7 @@ BODIES: dict[tuple[str, str], dict[str, Any]] = {
     ("api-dead-letters-resolved", "POST"): {"integration": "orders-to-payments", "attempts": [1]},
     ("api-scenario-results", "POST"): {"results": []},
     ("api-junit-results", "POST"): {"files": {}},
+    ("api-file-deliveries", "POST"): {"file_name": "a.csv"},
     ("api-synthetic-check", "PUT"): {},
     ("api-redrives", "POST"): {"group": 1, "reason": "x", "idempotency_key": "1"},
     ("api-redrive", "POST"): {"act": "start"},

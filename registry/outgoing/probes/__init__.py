@@ -2,12 +2,14 @@
 
 import time
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from importlib import import_module
 
 from registry.design.record.durations import format_ms
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
 from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.folders import Listing, build_listing, require_recent
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,6 +18,7 @@ class Result:
 
     duration_ms: int
     problem: str = ""
+    listing: Listing | None = None
 
 
 def run(request: SyntheticRequest, access: Access) -> Result:
@@ -23,9 +26,11 @@ def run(request: SyntheticRequest, access: Access) -> Result:
     # Only workers that check a protocol load its library.
     probe = import_module(f"{__name__}.{request.probe}").probe
     started = time.monotonic()
-    problem = ""
+    problem, listing = "", None
     try:
-        probe(request, access)
+        entries = probe(request, access)
+        if entries is not None and (listing := build_listing(request, entries)):
+            require_recent(request, listing)
     except BlockedAddressError as error:
         problem = f"Not connected: {error}. Operators can allow its network in CHECK_NETWORKS."
     except RequestError as failure:
@@ -39,4 +44,6 @@ def run(request: SyntheticRequest, access: Access) -> Result:
     spent_ms = round((time.monotonic() - started) * 1_000)
     if not problem and spent_ms > request.limit_ms:
         problem = f"Took {format_ms(spent_ms)}, expected at most {format_ms(request.limit_ms)}."
-    return Result(spent_ms, "".join(character if character.isprintable() else " " for character in problem[:500]))
+    return Result(
+        spent_ms, "".join(character if character.isprintable() else " " for character in problem[:500]), listing
+    )

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from contextlib import closing
 from datetime import UTC, datetime
 from functools import partial
+from itertools import islice
 from urllib.parse import unquote, urlsplit
 
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
@@ -18,7 +19,7 @@ from registry.outgoing.probes.access import Access
 UNKNOWN_COMMAND = ("500", "502")
 
 
-def probe(request: SyntheticRequest, access: Access) -> None:
+def probe(request: SyntheticRequest, access: Access) -> folders.Files | None:
     parts = urlsplit(request.url)
     deadline = time.monotonic() + request.limit_s
     is_secure = parts.scheme == "ftps"
@@ -37,11 +38,12 @@ def probe(request: SyntheticRequest, access: Access) -> None:
             client.prot_p()
         client.cwd(unquote(parts.path) or ".")
         try:
-            folders.require_recent(request, _list_files(client, connect, deadline))
+            return list(islice(_list_files(client, connect, deadline), folders.MAX_FILES))
         except ftplib.error_perm as error:
             # Older servers can't list times. The folder exists, and nothing more is known.
             if not str(error).startswith(UNKNOWN_COMMAND):
                 raise
+            return None
 
 
 def _list_files(

@@ -1,6 +1,7 @@
 """Lists a folder of a bucket in Amazon S3, or in the service that the operator names in AWS_ENDPOINT_URL_S3."""
 
 from contextlib import closing
+from itertools import islice
 from urllib.parse import unquote, urlsplit
 
 import boto3
@@ -13,7 +14,7 @@ from registry.outgoing.probes import folders
 from registry.outgoing.probes.access import Access
 
 
-def probe(request: SyntheticRequest, access: Access) -> None:
+def probe(request: SyntheticRequest, access: Access) -> folders.Files:
     parts = urlsplit(request.url)
     key, secret = access.login()
     if not (key and secret):  # Otherwise the library would use the worker's own credentials.
@@ -31,6 +32,6 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     with routes.write_bundle() as bundle, closing(session.client("s3", config=config, verify=bundle)) as client:
         pages = client.get_paginator("list_objects_v2").paginate(Bucket=parts.hostname, Prefix=prefix, Delimiter="/")
         objects = (entry for page in pages for entry in page.get("Contents", ()))
-        folders.require_recent(
-            request, ((entry["Key"].removeprefix(prefix), entry["LastModified"]) for entry in objects)
-        )
+        return [
+            (entry["Key"].removeprefix(prefix), entry["LastModified"]) for entry in islice(objects, folders.MAX_FILES)
+        ]

@@ -16,14 +16,13 @@ from registry.outgoing.probes.access import Access
 asyncssh.set_log_level(logging.WARNING)
 
 
-def probe(request: SyntheticRequest, access: Access) -> None:
+def probe(request: SyntheticRequest, access: Access) -> folders.Files:
     try:
-        listing = asyncio.run(asyncio.wait_for(_list_files(request, access), request.limit_s))
+        return asyncio.run(asyncio.wait_for(_list_files(request, access), request.limit_s))
     except asyncssh.HostKeyNotVerifiable:
         raise RequestError(
             f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS."
         ) from None
-    folders.require_recent(request, listing)
 
 
 async def _list_files(request: SyntheticRequest, access: Access) -> list[tuple[str, datetime]]:

@@ -65,6 +65,8 @@ LABELS: dict[str, str] = {
     "check.recovered": "Synthetic check passed again",
     "contract.broken": "Contract broken in production",
     "contract.recovered": "Contract recovered in production",
+    "file.delivered": "A job reported a file",
+    "file.late": "A file missed its deadline",
     "source.letters_arrived": "Dead letters arrived in a quiet queue",
     "source.defined": "Dead-letter source added",
     "source.deleted": "Dead-letter source deleted",

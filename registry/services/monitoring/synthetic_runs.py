@@ -27,6 +27,7 @@ from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
 from registry.services.live import checked_versions
 from registry.services.monitoring import synthetic_checks
+from registry.services.monitoring.files import recording
 
 BATCH = 100
 THREADS = 25
@@ -71,7 +72,8 @@ def run_due() -> int:
 
 
 def prune(*, at: datetime | None = None) -> None:
-    """Delete results that are older than 90 days."""
+    """Delete results that are older than 90 days, and old deliveries of files."""
+    recording.prune(at or timezone.now())
     before = (at or timezone.now()) - RETENTION
     SyntheticCheckHour.objects.filter(hour__lt=before).delete()
     SyntheticCheckOutage.objects.filter(ended_at__lt=before).delete()
@@ -145,6 +147,8 @@ def _store(check: SyntheticCheck, result: Result) -> None:
     locked_check = SyntheticCheck.objects.running().select_for_update(of=("self",)).filter(pk=check.pk).first()
     if locked_check is None or locked_check.target_hash != check.target_hash:
         return
+    if result.listing:
+        recording.store_listing(locked_check, result.listing, now - timedelta(milliseconds=result.duration_ms))
     before = locked_check.outcome
     has_failed = bool(result.problem)
     locked_check.outcome = locked_check.Outcome.FAILED if has_failed else locked_check.Outcome.PASSED

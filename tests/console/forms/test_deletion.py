@@ -23,7 +23,8 @@ UNLISTED = {
     "part of something that the page names": "Revision.integration Thread.revision Thread.review Review.revision "
     "DraftEdit.revision CommentVersion.comment ChangeSetEntry.review ChangeSetStep.entry ReviewedCalls.review "
     "Description.revision ReferenceEntry.description PendingComment.thread SignOff.carried_from TrafficSnapshot.total "
-    "SyntheticCheckHour.synthetic_check SyntheticCheckOutage.synthetic_check ProcessTotal.integration",
+    "SyntheticCheckHour.synthetic_check SyntheticCheckOutage.synthetic_check ProcessTotal.integration "
+    "FileDelivery.feed",
     "computed from the record": "IndexedParty.revision IndexedContract.revision IndexedTopic.revision "
     "IndexedEvent.revision IndexedFinding.revision SearchEntry.integration SurveyFinding.integration",
     "bookkeeping": "Visit.revision Visit.review ViewedSection.revision Nudge.review ReleaseCounter.environment "

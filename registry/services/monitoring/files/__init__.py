@@ -1,0 +1,1 @@
+"""A file's health: did it arrive in time?"""

@@ -1,0 +1,103 @@
+"""Stores the deliveries that jobs report and that folder checks see."""
+
+from datetime import datetime, timedelta
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry.design import secret_text
+from registry.design.record.base import MAX_LINE_LENGTH
+from registry.design.record.contracts import Contract
+from registry.models import Environment, FileDelivery, FileFeed, Integration, LivePeriod, SyntheticCheck, System
+from registry.outgoing.probes.folders import Listing
+from registry.services.audit import events
+from registry.services.validation import Validator
+from registry.support.errors import Conflict, NotAllowed
+
+RETENTION = timedelta(days=400)
+CLOCK_TOLERANCE = timedelta(minutes=5)
+FOLDER_CHECK = "Folder check"
+
+
+@transaction.atomic
+def report(
+    integration: Integration,
+    environment: Environment,
+    *,
+    contract: str = "",
+    file_name: str = "",
+    arrived_at: datetime | None = None,
+    by: System,
+) -> FileDelivery:
+    """Record a file that has arrived, by default now. A report with the same name and time changes nothing."""
+    now = timezone.now()
+    stated_at = arrived_at or now
+    names = sorted({own.name or "" for own in _list_file_contracts(integration, environment, by)})
+    if not names:
+        raise Conflict(f"{environment.name} serves no contract for files.", "Release a version that has one.")
+    if not contract and len(names) == 1:
+        [contract] = names
+    validator = Validator()
+    if contract not in names:
+        validator.add_error("contract", "names no contract for files", f"Write {' or '.join(names)}.")
+    if stated_at > now + CLOCK_TOLERANCE:
+        validator.add_error("arrived_at", "is in the future", "Check its time zone, or leave it out.")
+    elif stated_at < now - RETENTION:
+        validator.add_error("arrived_at", f"is over {RETENTION.days} days ago", "Check the year, or leave it out.")
+    name = _clean_name(validator.clean_line("file_name", file_name, max_length=MAX_LINE_LENGTH, required=False))
+    validator.raise_if_invalid()
+    feed = _lock_feed(integration.pk, environment.pk, contract)
+    feed.reported_since = feed.reported_since or now
+    feed.save()
+    defaults = {"arrived_at": min(stated_at, now), "source": by.slug}
+    delivery, is_new = feed.deliveries.get_or_create(name=name, stated_at=stated_at, defaults=defaults)
+    if is_new:
+        details = {"environment": environment.slug, "contract": contract, "arrived_at": delivery.arrived_at.isoformat()}
+        subject = f"integration/{integration.slug}"
+        events.record("file.delivered", by=by, integration=integration, subject=subject, data=details)
+    return delivery
+
+
+def _list_file_contracts(integration: Integration, environment: Environment, by: System) -> list[Contract]:
+    periods = LivePeriod.objects.now().filter(integration=integration, environment=environment)
+    own_periods = periods.filter(revision__indexed_parties__system_slug=by.slug).select_related("revision")
+    if not own_periods:
+        raise NotAllowed("Only a party of the served version can report a file.", "Use a token of one of them.")
+    contracts = []
+    for period in own_periods:
+        contracts += [contract for contract in period.revision.record.contracts if contract.protocol == "file"]
+    return contracts
+
+
+def store_listing(check: SyntheticCheck, listing: Listing, started_at: datetime) -> None:
+    """Runs in the transaction that stores the check's result."""
+    now = timezone.now()
+    feed = _lock_feed(check.integration_id, check.environment_id, check.contract)
+    # A copied or renamed file can keep an earlier time. It can't have arrived before a listing that lacked it.
+    absent_at = feed.listed_at if feed.folder_hash == listing.folder_hash else None
+    files = {(_clean_name(name), changed_at) for name, changed_at in listing.files if changed_at > now - RETENTION}
+    known_files = feed.deliveries.filter(stated_at__gte=min((changed_at for _, changed_at in files), default=now))
+    deliveries = []
+    for name, changed_at in files.difference(known_files.values_list("name", "stated_at")):
+        arrived_at = min(max(changed_at, absent_at or changed_at), now)
+        deliveries.append(
+            FileDelivery(feed=feed, name=name, stated_at=changed_at, arrived_at=arrived_at, source=FOLDER_CHECK)
+        )
+    FileDelivery.objects.bulk_create(deliveries)
+    feed.listed_since = feed.listed_since or started_at
+    feed.listed_at, feed.folder_hash = started_at, listing.folder_hash
+    feed.save()
+
+
+def prune(now: datetime) -> None:
+    FileDelivery.objects.filter(stated_at__lt=now - RETENTION).delete()
+
+
+def _lock_feed(integration_id: int, environment_id: int, contract: str) -> FileFeed:
+    feeds = FileFeed.objects.select_for_update(no_key=True)
+    feed, _ = feeds.get_or_create(integration_id=integration_id, environment_id=environment_id, contract=contract)
+    return feed
+
+
+def _clean_name(name: str) -> str:
+    return secret_text.mask("".join(filter(str.isprintable, name)))[:MAX_LINE_LENGTH]
