@@ -30,6 +30,8 @@ from registry.services.live import board, standing_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
 from registry.services.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
+from registry.services.monitoring.files.histories import load_histories
+from registry.services.monitoring.files.punctuality import FileHistory, Terms
 from registry.support.page_paths import build_path
 
 
@@ -48,6 +50,7 @@ class Evidence:
     unsigned_alerts: int = 0
     checks: dict[str, SyntheticCheck] = field(default_factory=dict)
     results: dict[str, standing_results.Standing] = field(default_factory=dict)
+    files: list[FileHistory] = field(default_factory=list)
     brokers: set[str] = field(default_factory=set)
     topics: dict[tuple[str, str], ObservedTopic] = field(default_factory=dict)
     """By the slug of the broker, and the name."""
@@ -70,7 +73,7 @@ def load_evidence(integrations: Iterable[Integration], environment: Environment)
     """Return it by the ID of each integration that the environment serves."""
     by_id = {release.integration_id: Evidence(release) for release in _load_releases(integrations, environment)}
     if by_id:
-        for add in (_add_instances, _add_calls, _add_alerts, _add_tests, _add_topics):
+        for add in (_add_instances, _add_calls, _add_alerts, _add_tests, _add_files, _add_topics):
             add(by_id, environment)
     return by_id
 
@@ -144,6 +147,17 @@ def _add_tests(by_id: dict[int, Evidence], environment: Environment) -> None:
     results = standing_results.load_standing([evidence.release.revision for evidence in by_id.values()])
     for evidence in by_id.values():
         evidence.results = results.get(evidence.release.revision_id, {})
+
+
+def _add_files(by_id: dict[int, Evidence], environment: Environment) -> None:
+    all_terms = []
+    for key, evidence in by_id.items():
+        for contract in evidence.record.contracts:
+            if contract.protocol == "file" and contract.name:
+                schedule, deadline = contract.definition.schedule, contract.definition.deadline
+                all_terms.append(Terms(key, environment.pk, contract.name, schedule or "", deadline or ""))
+    for file_history in load_histories(all_terms, timezone.now()):
+        by_id[file_history.terms.integration_id].files.append(file_history)
 
 
 def _add_topics(by_id: dict[int, Evidence], environment: Environment) -> None:

@@ -9,11 +9,12 @@ from django.utils import timezone
 
 from registry.design.record import DesignRecord
 from registry.models import Person
-from registry.services.monitoring.promises import alerts, consumers, service_levels, settings, testing, topics
+from registry.services.monitoring.promises import alerts, consumers, files, service_levels, settings, testing, topics
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State
 
 CHECKS = (
+    files.check_deadlines,
     settings.check_settings,
     service_levels.check_service_levels,
     alerts.check_alerts,
@@ -25,6 +26,7 @@ CHECKS = (
 INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
 """External people can't read all their evidence, so its absence would pass for a gap."""
 PLURALS = {
+    Kind.FILE: ("files", "arrived in time"),
     Kind.ALERT: ("alerts", "are loaded and routed as signed"),
     Kind.SYNTHETIC_CHECK: ("synthetic checks", "pass"),
     Kind.PACT: ("pacts", "are verified"),
