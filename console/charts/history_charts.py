@@ -71,6 +71,8 @@ def build_context(
     measured = history.list_measured(integration, environment, PERIODS[period])
     if compute_allowed_share(record.sla) is None:
         measured.discard("month_calls")
+    if record.has_only_files and record.sla.latency_p99_ms is None:
+        measured.discard(CHARTS["latency"].column)
     if "breakers" not in _iter_expected(record) and not (health.total and health.total.open_breakers):
         measured.discard("open_breakers")  # The SDKs report a breaker that isn't designed as closed.
     reading = health.headline

@@ -18,6 +18,7 @@ from console.document import page as document
 from console.document.pickers import load_names
 from console.document.signed_words import list_signed_words
 from console.integration import subject
+from console.integration.deliveries import describe_deliveries
 from console.monitoring import monitoring
 from console.requests import PageRequest
 from console.templatetags.formatting import describe_alert_state
@@ -115,9 +116,11 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "concerns": [*concerns, *_list_design_concerns(integration)],
         "has_reports": bool(
             readings
+            or approved_record.has_only_files
             or (not integration.in_force and observations["measured_contracts"])
             or vars(integration)["reporting"]
         ),
+        "deliveries": describe_deliveries(request, evidence) if evidence else [],
         **charts,
         **observations,
         **checks,

@@ -113,7 +113,8 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
         effect = f"{reading.rejected:,} of {reading.failed:,} failed calls were never sent."
         yield offer("Close the breaker", "close-breaker", effect)
-    yield offer("Open the breaker", "open-breaker", "All calls fail at once, in every instance.")
+    if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
+        yield offer("Open the breaker", "open-breaker", "All calls fail at once, in every instance.")
 
 
 def _hits_own_limit(caller: Caller) -> bool:

@@ -36,8 +36,11 @@ class Drawing:
 
     @property
     def protocol(self) -> str | None:
-        contract = self.node.contract
-        return contract.stored.protocol if contract else None
+        """Outside a contract, only a record of nothing but files has one."""
+        if contract := self.node.contract:
+            protocol: str | None = contract.stored.protocol
+            return protocol
+        return "file" if self.view.record.has_only_files else None
 
     @cached_property
     def is_unused(self) -> bool:
@@ -62,7 +65,7 @@ class Drawing:
             case "any call":
                 return any(contract.protocol in CALL_PROTOCOLS for contract in record.contracts)
             case "messages":
-                return record.overview.type != "file_based"
+                return record.overview.type != "file_based" and not record.has_only_files
             case "events":
                 return bool(record.topics or record.events) or record.overview.type == "asynchronous"
             case "topics" if not record.events:
@@ -73,7 +76,8 @@ class Drawing:
 
     @property
     def fits_protocol(self) -> bool:
-        return self.node.spec.applies_to(self.protocol)
+        """What a rule asks for stays on offer."""
+        return self.node.spec.applies_to(self.protocol) or self.node.address in self.view.findings_by_block
 
     @property
     def is_row(self) -> bool:

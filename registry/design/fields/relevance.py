@@ -4,16 +4,24 @@ import re
 
 from ..record.base import Part
 from ..record.contracts import Contract
-from ..record.policy import Retry
+from ..record.monitoring import Monitoring
+from ..record.policy import EnvironmentPolicy, Policy, Retry
+from ..record.sla import ServiceLevels
 
 CALLS = ("rest", "grpc", "graphql", "websocket", "soap")
+_ALL_BUT_FILES = (*CALLS, "amqp", "database", "other")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "idempotency_header"): (*CALLS, "amqp", "other"),
-    (Contract, "expected_requests_per_minute"): (*CALLS, "amqp", "database", "other"),
+    (Contract, "expected_requests_per_minute"): _ALL_BUT_FILES,
     (Contract, "address"): ("database", "other"),
     (Contract, "base_urls"): (*CALLS, "amqp", "other"),
     (Contract, "operations"): ("rest", "grpc"),
     (Contract, "errors"): CALLS,
+    (Policy, "circuit_breaker"): _ALL_BUT_FILES,
+    (EnvironmentPolicy, "circuit_breaker"): _ALL_BUT_FILES,
+    (Policy, "operations"): _ALL_BUT_FILES,
+    (Monitoring, "tracing"): _ALL_BUT_FILES,
+    (ServiceLevels, "latency_p99_ms"): _ALL_BUT_FILES,
     (Retry, "retry_on_statuses"): CALLS,
 }
 """The protocols for which a field is offered. Those of `Definition` name their own. A stated value is always shown."""

@@ -58,6 +58,11 @@ class DesignRecord(Part):
     answers: tuple[Answer, ...] = list_field()
     """Where there is no value: none, not known, or the other party decides."""
 
+    @property
+    def has_only_files(self) -> bool:
+        protocols = {contract.protocol for contract in self.contracts}
+        return protocols == {"file"} and not self.topics and not self.events
+
 
 SECTIONS: tuple[str, ...] = tuple(DesignRecord.model_fields)
 FREE_SECTIONS = ("notes", "attachments", "answers")

@@ -150,9 +150,15 @@ def _deduplicates(scope: Scope[Part]) -> bool:
     return isinstance(scope.part, Deduplication) and scope.part.strategy not in (None, "none")
 
 
+def _may_trace(scope: Scope[Part]) -> bool:
+    """integrations with more than files, and all if the organisation requires complete records"""
+    return not scope.record.has_only_files or scope.catalog is None or scope.catalog.requires_completeness
+
+
 def _needs_tracing(scope: Scope[Part]) -> bool:
     """critical and high integrations, and others with tracing"""
-    return scope.record.overview.criticality in CRITICALITIES[:2] or bool(scope.record.monitoring.tracing.headers)
+    is_important = scope.record.overview.criticality in CRITICALITIES[:2]
+    return (is_important and _may_trace(scope)) or bool(scope.record.monitoring.tracing.headers)
 
 
 def _uses_broker(scope: Scope[Part]) -> bool:
@@ -303,7 +309,7 @@ REQUIREMENTS = (
     Requirement("alert-incomplete",   Metric,         ("threshold", "severity"),                      "SABF", "EEWW",
            "An alert needs a threshold, or the generated rules leave it out. Its severity determines who is notified.", _build_field_filter("metrics with an alert", "condition")),
     Requirement("tracing-missing",    Tracing,        ("headers",),                                   "SABF", "EWHH",
-           "To trace a request across both systems, both must forward the same header."),
+           "To trace a request across both systems, both must forward the same header.", _may_trace),
     Requirement("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
            "The sampling rate determines how likely it is that a failed call was traced.", _needs_tracing),
     Requirement("sampling-percent-missing", Sampling, ("percent",),                                   "SABF", "WWHH",

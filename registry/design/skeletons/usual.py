@@ -63,7 +63,7 @@ def _list_features(record: DesignRecord, contract: Contract) -> set[str]:
         "events": record.events or record.topics,
         "topics": record.topics,
         "dead_letters": any(topic.dead_letter for topic in record.topics),
-        "file_based": record.overview.type == "file_based",
+        "file_based": record.overview.type == "file_based" or contract.protocol == "file",
     }
     for status in retry.retry_on_statuses:
         features[f"retries_{status}"] = retry.max_retries

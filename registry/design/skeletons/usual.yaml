@@ -53,7 +53,7 @@ deduplication:
 testing.environments:
   - {name: local, purpose: Dev testing with mocked provider, trigger: Manual}
   - {name: staging, purpose: Full integration with staging provider, trigger: Every PR merge}
-  - {name: production, purpose: Synthetic monitoring, trigger: Every 5 minutes}
+  - {unless: [file_based], name: production, purpose: Synthetic monitoring, trigger: Every 5 minutes}
 testing.scenarios:
   - {needs: [http, breaker], title: Provider returns 500, kind: error, expected: Circuit breaker opens after threshold}
   - {needs: [grpc, breaker], title: Provider is down, kind: error, expected: Circuit breaker opens after threshold}
@@ -63,8 +63,8 @@ testing.scenarios:
   - {needs: [events], title: Duplicate event consumed, kind: error, expected: Idempotency key prevents double-processing}
 
 monitoring.metrics:
-  - {name: 'integration_{name}_requests_total', type: counter}
-  - {name: 'integration_{name}_error_rate', type: gauge, condition: above, unit: '%', lasting: PT5M, severity: high}
+  - {unless: [file_based], name: 'integration_{name}_requests_total', type: counter}
+  - {unless: [file_based], name: 'integration_{name}_error_rate', type: gauge, condition: above, unit: '%', lasting: PT5M, severity: high}
   - {needs: [calls], name: 'integration_{name}_latency_p99_ms', type: histogram, condition: above, unit: ms, lasting: PT5M, severity: medium}
   - {needs: [calls, breaker], name: 'integration_{name}_circuit_open', type: gauge, condition: equals, threshold: '1', severity: critical}
   - {needs: [topics, dead_letters], name: 'integration_{name}_dlq_depth', type: gauge, condition: above, threshold: '0', severity: high}
@@ -74,4 +74,4 @@ monitoring.tracing:
 monitoring.alert_routes:
   - {needs: [calls, breaker], condition: Circuit breaker open, escalation: On-call engineer}
   - {needs: [topics, dead_letters], condition: DLQ depth > 0, escalation: Investigate within 1h}
-  - {condition: Error rate above the threshold, escalation: On-call engineer}
+  - {unless: [file_based], condition: Error rate above the threshold, escalation: On-call engineer}

@@ -122,6 +122,12 @@ class Release(models.Model):
         return features.list_ignored(self.settings, system, known_features, self.retrying_systems)
 
     @property
+    def may_have_breaker(self) -> bool:
+        """An SDK can force one open for any call, but a file only has one if that was signed."""
+        contracts = self.settings["contracts"].values()
+        return any(contract.get("protocol") != "file" or "circuit_breaker" in contract for contract in contracts)
+
+    @property
     def has_retries(self) -> bool:
         contracts = self.settings["contracts"].values()
         policies = (policy for contract in contracts for policy in (contract, *contract.get("operations", ())))

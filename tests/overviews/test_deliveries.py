@@ -1,0 +1,162 @@
+"""Did the file arrive in time? Jobs report over the API, and the folder check lists a real FTP server."""
+
+import os
+import re
+import sys
+from datetime import timedelta
+from ipaddress import ip_network
+
+import pytest
+from django.test import Client
+from django.utils import timezone
+
+from registry.models import Environment, Event, FileDelivery, Integration, Notice, System
+from registry.services.accounts import tokens
+from registry.services.monitoring import synthetic_checks, synthetic_runs
+from registry.services.monitoring.disruptions.announcing import announce
+from registry.services.monitoring.promises.evidence import load_evidence
+from registry.services.monitoring.promises.listing import check_promises
+from server.launching.ports import find_free_port
+from tests.console.browsing import sign_in, text
+from tests.overviews.company import Company
+from tests.overviews.transfers import build_contract, build_document, go_live
+from tests.registry.dead_letters.brokers import servers
+
+pytestmark = pytest.mark.slow
+URL = "/api/v1/integrations/clearing/file-deliveries"
+
+
+class Clearing:
+    """Alpha uploads a file to beta through gamma each night. Day 1 is the day after tomorrow."""
+
+    def __init__(self, company, monkeypatch):
+        self.company, self.monkeypatch = company, monkeypatch
+        self.midnight = timezone.now().replace(hour=0, minute=0, second=0, microsecond=0) + timedelta(days=1)
+        self.go_to(0, 12)
+
+    def go_to(self, day, hour):
+        self.monkeypatch.setattr(timezone, "now", lambda: self.midnight + timedelta(days=day, hours=hour))
+        announce()
+
+    def build_document(self, **definition):
+        contract = build_contract("file", "alpha", "beta", written_by="consumer", through="gamma")
+        contract["definition"] |= {"schedule": "daily at 02:00 UTC", "deadline": "04:00 UTC"} | definition
+        return build_document(contract, kind="file_based")
+
+    def release(self, **definition):
+        go_live(self.company, "clearing", self.build_document(**definition))
+
+    def report(self, system="alpha", environment="production", **body):
+        holder = {"system": System.objects.get(slug=system), "environment": Environment.objects.get(slug=environment)}
+        _, secret = tokens.issue_service(name="job", **holder, by=self.company.ada)
+        return Client().post(URL, body, "application/json", headers={"Authorization": f"Bearer {secret}"})
+
+    @property
+    def states(self):
+        [evidence] = load_evidence(Integration.objects.all(), self.company.production).values()
+        promises = check_promises(evidence.record, evidence, timezone.now())
+        return [promise.state for promise in promises if promise.kind == "file"]
+
+    def read(self, page=""):
+        return text(sign_in(self.company.ann).get(f"/integrations/clearing/{page}"))
+
+
+@pytest.fixture
+def clearing(ada, ann, zoe, monkeypatch):
+    return Clearing(Company(ada, ann, zoe), monkeypatch)
+
+
+def list_notified():
+    return sorted(
+        Notice.objects.filter(kind="file.late", person__username__endswith="-lead").values_list(
+            "person__username", flat=True
+        )
+    )
+
+
+def test_each_missed_deadline_fails_and_is_told_once(clearing):
+    clearing.release()
+    clearing.go_to(1, 5)
+    assert (clearing.states, list_notified()) == (["not_set_up"], [])
+    clearing.go_to(2, 2.5)
+    assert clearing.report(file_name="clearing-2.dat").status_code == 200
+    assert clearing.states == ["holds"]
+    clearing.go_to(3, 3.9)
+    clearing.report(environment="staging")
+    assert clearing.states == ["holds"]
+    clearing.go_to(3, 4.1)
+    assert (clearing.states, list_notified()) == (["fails"], ["alpha-lead", "beta-lead"])
+    clearing.go_to(3, 15)
+    clearing.report("beta")
+    clearing.release(encryption="PGP")
+    assert clearing.states == ["fails"]
+    assert "11 h late" in clearing.read()
+    assert "clearing-2.dat" in clearing.read()
+    for day in (4, 5, 6, 7):
+        clearing.go_to(day, 4.1)
+    assert (Event.objects.filter(kind="file.late").count(), len(list_notified())) == (5, 10)
+    clearing.report(arrived_at=(timezone.now() - timedelta(hours=1)).isoformat())
+    assert clearing.states == ["holds"]
+
+
+def test_only_the_served_deadline_counts_and_not_for_the_past(clearing):
+    clearing.release(deadline=None)
+    clearing.report()
+    clearing.company.approve("clearing", document=clearing.build_document())
+    clearing.go_to(3, 5)
+    assert clearing.states == []
+    clearing.company.promote("clearing")
+    clearing.go_to(3, 6)
+    assert clearing.states == ["not_known"]
+    clearing.release(schedule="after each closing")
+    clearing.go_to(5, 6)
+    assert (clearing.states, list_notified()) == (["not_known"], [])
+
+
+def test_wrong_reports_are_refused_and_a_repeated_one_counts_once(clearing):
+    clearing.company.approve("clearing", document=clearing.build_document())
+    assert clearing.report().status_code == 404
+    clearing.company.promote("clearing")
+    assert [clearing.report(system).status_code for system in ("gamma", "delta")] == [404, 404]
+    assert "Write alpha-beta." in clearing.report(contract="other").text
+    for time in ("2999-01-01T00:00:00Z", "1999-01-01T00:00:00Z", f"{timezone.now():%FT%T}", "today"):
+        assert clearing.report(arrived_at=time).status_code == 422
+    for _ in range(2):
+        clearing.report(arrived_at=timezone.now().isoformat())
+    assert FileDelivery.objects.count() == Event.objects.filter(kind="file.delivered").count() == 1
+    synthetic_runs.prune(at=timezone.now() + timedelta(days=401))
+    assert not FileDelivery.objects.exists()
+
+
+def test_the_folder_check_records_when_a_file_really_appeared(clearing, tmp_path, settings, ada):
+    settings.CHECK_NETWORKS = [ip_network("127.0.0.1/32")]
+    port = find_free_port()
+    clearing.release(location=f"ftp://127.0.0.1:{port}/")
+    synthetic_checks.start(Integration.objects.get(), clearing.company.production, "alpha-beta", by=ada)
+
+    def look(day, hour, new_name=""):
+        """Each file says that it is from 02:00."""
+        clearing.go_to(day, hour)
+        if new_name:
+            (tmp_path / new_name).touch()
+            os.utime(tmp_path / new_name, (0, timezone.now().replace(hour=2).timestamp()))
+        assert synthetic_runs.run_due() == 1
+        return clearing.states
+
+    command = [sys.executable, "-m", "pyftpdlib", "-i", "127.0.0.1", "-p", str(port), "-d", str(tmp_path)]
+    with servers.run_server(command, tmp_path / "ftp.log", is_ready=servers.make_port_check(port)):
+        assert look(1, 5, "clearing-1.dat") == ["holds"]
+        assert look(2, 5, "clearing-2.dat.partial") == ["fails"]
+        assert look(2, 6, "clearing-2.dat") == ["fails"]
+    assert look(3, 5) == ["not_known"]
+    assert sorted(FileDelivery.objects.values_list("name", flat=True)) == ["clearing-1.dat", "clearing-2.dat"]
+    assert list_notified() == ["alpha-lead", "beta-lead"]
+
+
+def test_a_file_record_offers_nothing_that_only_calls_have(clearing, ada):
+    clearing.release()
+    clearing.company.draft("clearing", document=clearing.build_document(encryption="PGP"))
+    pages = [clearing.read(page) for page in ("", "design/", "design/?edit=sla")]
+    pages.append(text(sign_in(ada).get("/integrations/clearing/live/")).replace('"tracing" : {}', ""))
+    for page in pages:
+        assert re.findall("(?i).{40}(?:breaker|tracing|p99|No service is connected|requests_total).{20}", page) == []
