@@ -43,6 +43,7 @@ class Deployment:
     environment: str
     instance_count: int
     traffic: tuple[Traffic, ...]
+    fetches_files_of: str = ""
 
     @property
     def key(self) -> str:
@@ -66,8 +67,12 @@ def load_deployments() -> list[Deployment]:
     for service in config["services"]:
         for environment, instance_count in service["instances"].items():
             load = config["load"][environment]
-            traffic = tuple(Traffic(**call | {"per_minute": call["per_minute"] * load}) for call in service["calls"])
-            deployments.append(Deployment(service["system"], environment, instance_count, traffic))
+            traffic = tuple(
+                Traffic(**call | {"per_minute": call["per_minute"] * load}) for call in service.get("calls", ())
+            )
+            deployments.append(
+                Deployment(service["system"], environment, instance_count, traffic, service.get("fetches_files_of", ""))
+            )
     return deployments
 
 
@@ -77,6 +82,12 @@ def load_plain_calls() -> list[PlainCalls]:
 
 def load_incidents() -> list[Incident]:
     return [Incident(**incident) for incident in _load_config()["incidents"]]
+
+
+def load_file_definition(slug: str) -> dict[str, str]:
+    path = Path(__file__).with_name("integrations") / f"{slug}.yaml"
+    [contract] = yaml.safe_load(path.read_text(encoding="utf-8"))["document"]["contracts"]
+    return dict(contract["definition"])
 
 
 def compute_rate(traffic: Traffic, at: datetime) -> float:

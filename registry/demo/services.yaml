@@ -21,12 +21,10 @@ services:
       - {integration: vans-to-app, contract: van-stream, per_minute: 30, median_ms: 60, failure_share: 0.001}
   - system: ledger
     instances: {production: 1, staging: 1}
-    calls:
-      - {integration: payments-to-ledger, contract: settlement-file, per_minute: 4, median_ms: 900, failure_share: 0.0002}
+    fetches_files_of: payments-to-ledger
   - system: price-engine
     instances: {production: 1}
-    calls:
-      - {integration: supplier-price-files, contract: price-list-edi, per_minute: 4, median_ms: 700, failure_share: 0.008}
+    fetches_files_of: supplier-price-files
 
 # The calls of an instance in each environment, relative to production.
 load: {production: 1, belgium: 0.3, staging: 0.2}

@@ -13,7 +13,7 @@ import redis
 from integration_registry import Integration, Registry
 
 from registry.demo import services, switchboard
-from server.demo import loyalty, provider
+from server.demo import file_jobs, loyalty, provider
 from server.demo.caller import Caller
 from server.demo.page import Behavior, SharedBehavior
 from server.demo.plain_callers import keep_calling
@@ -56,6 +56,8 @@ def run(registry_url: str, streams: redis.Redis, tokens: dict[str, str], prometh
         tasks += [partial(keep_calling, calls, provider_url, THREADS * 60 / calls.per_minute)] * THREADS
     payment_callers = []
     for deployment in deployments:
+        if slug := deployment.fetches_files_of:
+            tasks.append(partial(file_jobs.keep_reporting, registry_url, tokens[deployment.key], slug))
         for caller, caller_traffic in create_callers(deployment, registry_url, tokens[deployment.key], provider_url):
             tasks.append(partial(caller.keep_calling, caller_traffic))
             if deployment.environment != "production":
@@ -84,6 +86,8 @@ def create_callers(
         registry = Registry(registry_url, token, instance=name)
         for traffic in deployment.traffic:
             yield Caller(registry.integration(traffic.integration), traffic.contract, provider_url), traffic
+        if deployment.fetches_files_of:
+            registry.integration(deployment.fetches_files_of)
         registry.report_soon()
 
 

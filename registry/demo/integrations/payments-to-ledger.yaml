@@ -77,7 +77,10 @@ document:
         file_encoding: UTF-8
         delimiter: semicolon
         location: sftp://files.groenmarkt.example/settlement/out
+        written_by: provider
         schedule: daily at 02:30 Europe/Amsterdam
+        deadline: 04:00 Europe/Amsterdam
+        completeness: Renamed from *.partial; the last line has the control total
       errors:
         - status: NOT_FOUND
           code: FILE_MISSING

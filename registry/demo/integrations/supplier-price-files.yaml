@@ -55,6 +55,7 @@ document:
         file_encoding: ISO-8859-1
         location: ftps://edi.groenmarkt.example/pricat
         schedule: Mondays and Thursdays at 04:00 Europe/Amsterdam
+        deadline: 06:00 Europe/Amsterdam
       errors:
         - status: INVALID_ARGUMENT
           code: BAD_SEGMENT
