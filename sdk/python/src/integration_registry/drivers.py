@@ -37,11 +37,20 @@ def require_open(connection: Any) -> None:
 
     Not every driver reports the state of its transaction.
     """
-    status = getattr(getattr(connection, "info", None), "transaction_status", None)
-    if status == _IN_ERROR:
+    if _read_status(connection) == _IN_ERROR:
         raise RuntimeError(_CAUGHT)
-    if status == _IDLE or not getattr(connection, "in_transaction", True):
+    if has_ended(connection):
         raise RuntimeError(ENDED)
+
+
+def has_ended(connection: Any) -> bool:
+    return _read_status(connection) == _IDLE or not getattr(connection, "in_transaction", True)
+
+
+def _read_status(connection: Any) -> int | None:
+    """In psycopg 3, `info` builds objects around what `pgconn` has."""
+    state = getattr(connection, "pgconn", None) or getattr(connection, "info", None)
+    return getattr(state, "transaction_status", None)
 
 
 def require_stored(row: object) -> None:
@@ -59,7 +68,7 @@ def require_idle(connection: Any) -> None:
         # With autocommit=False, sqlite3 always has an open transaction.
         is_open = connection.in_transaction and getattr(connection, "autocommit", None) is not False
     else:
-        is_open = getattr(getattr(connection, "info", None), "transaction_status", 0) in _OPEN
+        is_open = _read_status(connection) in _OPEN
     if is_open:
         raise RuntimeError(ALREADY_OPEN)
 

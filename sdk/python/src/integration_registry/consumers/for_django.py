@@ -1,8 +1,10 @@
 """Django's outermost `atomic` block."""
 
+from collections.abc import Callable
 from typing import Any
 
-from django.db import connections, transaction
+from django.db import DEFAULT_DB_ALIAS, connections, transaction
+from django.db import connection as default_connection
 
 from .. import drivers
 from ..claims import Claim
@@ -17,10 +19,10 @@ _MARKED = (
 
 class DjangoTransaction(Transaction):
     def __init__(self, connection: Any) -> None:
-        self._connection = connections[connection.alias]
+        self._connection = connections[DEFAULT_DB_ALIAS if connection is default_connection else connection.alias]
         self._block: transaction.Atomic | None = None
         self._driver_connection: Any = None
-        self._has_committed = False
+        self._has_committed = self._was_interrupted = False
 
     def require_idle(self) -> None:
         """An open block is left to `durable`, which refuses all but those of Django's TestCase."""
@@ -42,17 +44,27 @@ class DjangoTransaction(Transaction):
         self._block = block
         self._driver_connection = self._connection.connection
         self._connection.on_commit(self._note_commit)
+        self._cursor = self._connection.cursor()
 
     def execute(self, statement: Statement) -> None:
-        with self._connection.cursor() as cursor:
-            cursor.execute(*drivers.adapt(statement, "%s"))
-            self.rowcount = len(cursor.fetchall()) if is_query(statement) else cursor.rowcount
+        self._cursor.execute(*drivers.adapt(statement, "%s"))
+        self.rowcount = len(self._cursor.fetchall()) if is_query(statement) else self._cursor.rowcount
+
+    def run_handler(self, handler: Callable[[], object]) -> object:
+        with self._connection.execute_wrapper(self._watch_statement):
+            return handler()
+
+    def _watch_statement(self, execute: Callable[..., object], *arguments: object) -> object:
+        """Notice a raw ROLLBACK before the driver begins anew. That saves a query for every other message."""
+        self._was_interrupted |= drivers.has_ended(self._driver_connection)
+        return execute(*arguments)
 
     def require_intact(self, claim: Claim) -> None:
         if self._connection.get_rollback():
             raise RuntimeError(_MARKED)
         drivers.require_open(self._driver_connection)
-        super().require_intact(claim)
+        if self._was_interrupted:
+            super().require_intact(claim)
 
     def commit(self) -> None:
         self._leave_block()

@@ -33,8 +33,11 @@ class SessionTransaction(Transaction):
 
     def execute(self, statement: Statement) -> None:
         sql, parameters = statement
-        clause = _build_clause(sql, tuple(map(type, parameters)))
-        rows = self._connection.execute(clause, {f"p{index}": parameter for index, parameter in enumerate(parameters)})
+        if self._connection.dialect.paramstyle == "pyformat":
+            rows = self._connection.exec_driver_sql(*drivers.adapt(statement, "%s"))  # skips the compiler
+        else:
+            by_name = {f"p{index}": parameter for index, parameter in enumerate(parameters)}
+            rows = self._connection.execute(_build_clause(sql, tuple(map(type, parameters))), by_name)
         self.rowcount = len(rows.all()) if is_query(statement) else rows.rowcount
 
     def require_intact(self, claim: Claim) -> None:
@@ -69,8 +72,11 @@ class AsyncSessionTransaction(AsyncTransaction):
         self._steps.require_idle()
 
     async def begin_with(self, claim: Claim) -> None:
-        await self._session.run_sync(lambda _: self._steps.begin())
-        await self._session.run_sync(lambda _: self._steps.store(claim))
+        def begin_and_store(_: Session) -> None:
+            self._steps.begin()
+            self._steps.store(claim)
+
+        await self._session.run_sync(begin_and_store)
 
     async def require_intact(self, claim: Claim) -> None:
         await self._session.run_sync(lambda _: self._steps.require_intact(claim))

@@ -1,6 +1,7 @@
 """The steps of an outermost transaction, which each framework takes in its own way."""
 
 from abc import ABC, abstractmethod
+from collections.abc import Callable
 from contextlib import suppress
 
 import anyio
@@ -31,6 +32,9 @@ class Transaction(ABC):
     def store(self, claim: Claim) -> None:
         for statement in claim.list_statements(self):
             self.execute(statement)
+
+    def run_handler(self, handler: Callable[[], object]) -> object:
+        return handler()
 
     def require_intact(self, claim: Claim) -> None:
         """Check that a commit would store the claim. The handler may have aborted or replaced the transaction."""

@@ -35,7 +35,7 @@ class Try:
             transaction.store(claim)
             if claim.is_new:
                 self.stage = Stage.HANDLING
-                self._refuse_awaitable(handler())
+                self._refuse_awaitable(transaction.run_handler(handler))
                 transaction.require_intact(claim)
                 self.stage = Stage.COMMITTING
             transaction.commit()
