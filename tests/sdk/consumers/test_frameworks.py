@@ -1,0 +1,219 @@
+"""What only Django, SQLAlchemy and asyncio have: hooks, objects, and cancellation."""
+
+import asyncio
+from contextlib import suppress
+
+import anyio
+import psycopg
+import pytest
+from django.db import IntegrityError, connection, connections, transaction
+from django.db.utils import ConnectionHandler
+from integration_registry import OfflineRegistry, process_once, schema
+from opentelemetry.instrumentation.dbapi import instrument_connection
+from sqlalchemy import NullPool, create_engine, event, text
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column, scoped_session, sessionmaker
+
+from registry.models import Person
+from tests.sdk.consumers.ledger import CASES
+
+INSERT = "INSERT INTO effects VALUES ('plain')"
+
+
+class Base(DeclarativeBase):
+    pass
+
+
+class Effect(Base):
+    __tablename__ = "effects"
+    event: Mapped[str] = mapped_column(primary_key=True)
+
+
+@pytest.fixture
+def consumer():
+    integration = OfflineRegistry({"shop": {"topics": CASES["topics"]}}).integration("shop")
+    return integration.consumer("billing", CASES["topics"])
+
+
+@pytest.fixture
+def handle(consumer):
+    return lambda database, handler, topic="orders": consumer.handle(database, topic, "e-1", handler, try_number=1)
+
+
+@pytest.fixture
+def shop(ledger, django_db_blocker):
+    """A Django connection under another alias than the default."""
+    options = {name.upper(): part for name, part in ledger.address.items()}
+    databases = {"default": {}, "shop": {"ENGINE": "django.db.backends.postgresql", **options}}
+    connections["shop"] = ConnectionHandler(databases)["shop"]
+    with django_db_blocker.unblock():
+        yield connections["shop"]
+        connections["shop"].close()
+    del connections["shop"]
+
+
+@pytest.fixture
+def engine(ledger, postgres_url):
+    return create_engine(postgres_url.replace(":", "+psycopg:", 1), poolclass=NullPool)
+
+
+def fail(*_):
+    raise LookupError("no such customer")
+
+
+def insert(database):
+    database.cursor().execute(INSERT)
+
+
+def add_effect(session):
+    session.add(Effect(event="plain"))
+
+
+def test_on_commit_runs_once_and_sees_the_effect(handle, shop, ledger):
+    seen_effects = []
+
+    def work(database):
+        insert(database)
+        database.on_commit(lambda: seen_effects.append(ledger.count_effects("plain")))
+
+    handlers = (lambda database: fail(work(database)), work, work)
+    assert [handle(shop, handler).action for handler in handlers] == ["retry", "done", "duplicate"]
+    assert seen_effects == [1]
+
+
+def test_a_failing_on_commit_is_done(handle, shop, caplog):
+    outcome = handle(shop, lambda _: shop.on_commit(fail))
+    assert (outcome.action, type(outcome.error)) == ("done", LookupError)
+    assert "a hook failed after the commit" in caplog.text
+
+
+def test_without_signed_tries_the_error_of_a_hook_is_raised(handle, shop):
+    with pytest.raises(LookupError):
+        handle(shop, lambda _: shop.on_commit(fail), "notes")
+    assert handle(shop, insert, "notes").action == "duplicate"
+
+
+@pytest.mark.parametrize("ending", ["commit", "close"])
+def test_a_django_handler_cannot_end_the_transaction(handle, shop, ledger, ending):
+    assert handle(shop, lambda _: (insert(shop), getattr(shop, ending)())).action == "retry"
+    assert (handle(shop, insert).action, ledger.count_effects("plain")) == ("done", 1)
+
+
+def test_a_raw_rollback_behind_django_is_noticed(handle, shop, ledger):
+    assert handle(shop, lambda _: (shop.cursor().execute("ROLLBACK"), insert(shop))).action == "retry"
+    assert ledger.count_effects("plain") == 0
+
+
+def test_django_reconnects_after_losing_an_idle_connection(handle, shop, ledger):
+    shop.ensure_connection()
+    ledger.execute("SELECT pg_terminate_backend(%s, 5000)", [shop.connection.info.backend_pid])
+    with pytest.raises(Exception, match="connection"):
+        handle(shop, insert)
+    assert handle(shop, insert).action == "done"
+
+
+def test_django_without_autocommit_is_refused(handle, shop):
+    shop.set_autocommit(False)
+    with pytest.raises(RuntimeError, match="autocommit is off"):
+        handle(shop, insert)
+
+
+def test_a_refusal_leaves_the_open_transaction_alone(handle, shop, engine, ledger):
+    with transaction.atomic("shop"), Session(engine) as session, session.begin():
+        insert(shop)
+        add_effect(session)
+        for database in (shop, session):
+            with pytest.raises(RuntimeError, match="a transaction is open"):
+                handle(database, fail)
+    assert ledger.count_effects("plain") == 2
+
+
+def test_models_work_also_inside_djangos_test_case(handle, db, as_owner):
+    def create_twice(_):
+        with suppress(IntegrityError):
+            Person.objects.create(username="kim")
+            Person.objects.create(username="kim")
+
+    connection.cursor().execute(schema())
+    assert "caught a database error" in str(handle(connection, create_twice).error)
+    assert not Person.objects.filter(username="kim").exists()
+    assert handle(connection, lambda _: Person.objects.get_or_create(username="kim")).action == "done"
+
+
+def test_a_session_commits_savepoints_but_not_the_transaction(handle, engine, ledger):
+    def use_savepoint(session):
+        with session.begin_nested():
+            add_effect(session)
+
+    session = scoped_session(sessionmaker(engine))
+    for prepare in (add_effect, lambda _: session.begin_nested(), lambda _: session.rollback()):
+        outcome = handle(session, lambda _, prepare=prepare: (prepare(session), session.commit()))
+        assert (outcome.action, "must not commit" in str(outcome.error)) == ("retry", True)
+    session.commit()
+    assert (handle(session, use_savepoint).action, ledger.count_effects("plain")) == ("done", 1)
+
+
+@pytest.mark.parametrize(("hook", "actions"), [("before_commit", "retry done"), ("after_commit", "done duplicate")])
+def test_a_failing_hook_of_a_session(handle, engine, ledger, hook, actions):
+    with Session(engine) as session:
+        event.listen(session, hook, fail)
+        first = handle(session, add_effect)
+        event.remove(session, hook, fail)
+        assert [first.action, handle(session, add_effect).action] == actions.split()
+    assert ledger.count_effects("plain") == 1
+
+
+def test_sessions_that_would_not_commit_or_roll_back_are_refused(handle, engine):
+    with engine.begin() as outer, pytest.raises(RuntimeError, match="a transaction is open"):
+        handle(Session(outer), add_effect)
+    for own_engine in (engine, create_engine("sqlite://", poolclass=NullPool)):
+        with pytest.raises(RuntimeError, match="AUTOCOMMIT"):
+            handle(Session(own_engine.execution_options(isolation_level="AUTOCOMMIT")), add_effect)
+    with pytest.raises(TypeError, match="Engine is not supported"):
+        handle(engine, add_effect)
+
+
+def test_a_session_on_sqlite(handle, tmp_path):
+    with Session(create_engine(f"sqlite:///{tmp_path}/shop", poolclass=NullPool)) as session:
+        session.execute(text(schema()))
+        session.commit()
+        assert [handle(session, handler).action for handler in (fail, id, id)] == ["retry", "done", "duplicate"]
+
+
+def test_a_traced_connection_shares_its_ids_with_process_once(handle, ledger, postgres_url):
+    with psycopg.connect(postgres_url) as database:
+        assert handle(instrument_connection("shop", database, "postgresql"), insert).action == "done"
+        assert process_once(database, "e-1", "billing", fail) == "duplicate"
+
+
+@pytest.mark.parametrize("time_limit", ["asyncio", "anyio"])
+@pytest.mark.parametrize("waits_in", ["python", "database"])
+@pytest.mark.parametrize("driver", ["plain", "psycopg", "asyncpg"])
+def test_cancellation_rolls_back(consumer, ledger, postgres_url, driver, waits_in, time_limit):
+    as_statement = str if driver == "plain" else text
+
+    async def connect():
+        if driver == "plain":
+            return await psycopg.AsyncConnection.connect(postgres_url)
+        return AsyncSession(create_async_engine(postgres_url.replace(":", f"+{driver}:", 1), poolclass=NullPool))
+
+    async def work(database):
+        await database.execute(as_statement(INSERT))
+
+    async def deliver_and_cancel(database):
+        async def hang(_):
+            await work(database)
+            asyncio.get_running_loop().call_later(0.05, scope.cancel if time_limit == "anyio" else task.cancel)
+            await (asyncio.sleep(30) if waits_in == "python" else database.execute(as_statement("SELECT pg_sleep(1)")))
+
+        task = asyncio.current_task()
+        assert task
+        with suppress(asyncio.CancelledError), anyio.CancelScope() as scope:
+            return await consumer.handle_async(database, "orders", "e-1", hang, try_number=3)
+
+    async def run():
+        async with await connect() as first, await connect() as second, asyncio.timeout(20):
+            assert await asyncio.create_task(deliver_and_cancel(first)) is None
+            return await consumer.handle_async(second, "orders", "e-1", work, try_number=3)
+
+    assert (asyncio.run(run()).action, ledger.count_effects("plain")) == ("done", 1)
