@@ -147,7 +147,7 @@ def test_a_session_commits_savepoints_but_not_the_transaction(handle, engine, le
 
     session = scoped_session(sessionmaker(engine))
     for prepare in (add_effect, lambda _: session.begin_nested(), lambda _: session.rollback()):
-        outcome = handle(session, lambda _, prepare=prepare: (prepare(session), session.commit()))
+        outcome = handle(session, lambda own, prepare=prepare: (prepare(own), own.commit()))
         assert (outcome.action, "must not commit" in str(outcome.error)) == ("retry", True)
     session.commit()
     assert (handle(session, use_savepoint).action, ledger.count_effects("plain")) == ("done", 1)
@@ -201,13 +201,14 @@ def test_cancellation_rolls_back(consumer, ledger, postgres_url, driver, waits_i
         await database.execute(as_statement(INSERT))
 
     async def deliver_and_cancel(database):
+        task = asyncio.current_task()
+        assert task
+
         async def hang(_):
             await work(database)
             asyncio.get_running_loop().call_later(0.05, scope.cancel if time_limit == "anyio" else task.cancel)
             await (asyncio.sleep(30) if waits_in == "python" else database.execute(as_statement("SELECT pg_sleep(1)")))
 
-        task = asyncio.current_task()
-        assert task
         with suppress(asyncio.CancelledError), anyio.CancelScope() as scope:
             return await consumer.handle_async(database, "orders", "e-1", hang, try_number=3)
 
