@@ -45,15 +45,17 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     if items.children or drawing.form:
         question = ""
     # The positions of a file's fields are read down their column.
-    is_too_wide = len(classes_by_column) > MAX_COLUMNS and items.spec.name != "columns"
+    is_grid = items.spec.name == "columns"
+    is_too_wide = len(classes_by_column) > MAX_COLUMNS and not is_grid
     drawn_rows = [_draw_row(drawing, row, classes_by_column, draw_value, question) for row in rows]
     return format_html(
         '<div class="table-wrap {}" tabindex="0" role="group" aria-label="{}" data-address="{}" data-list="{}">'
-        '<table class="table is-cards"><thead><tr>{}</tr></thead><tbody>{}</tbody></table></div>',
+        '<table class="table {}"><thead><tr>{}</tr></thead><tbody>{}</tbody></table></div>',
         "is-stacked" if is_too_wide or drawing.node.block.is_stacked else "is-plain",
         items.label,
         items.address,
         items.id,
+        "is-grid" if is_grid else "is-cards",
         format_html_join("", '<th scope="col" class="{}">{}</th>', headings),
         SafeString("\n".join(drawn_rows)),
     )

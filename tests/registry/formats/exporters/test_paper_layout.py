@@ -3,8 +3,6 @@
 import io
 import subprocess
 from itertools import pairwise
-from random import Random
-from string import ascii_lowercase, ascii_uppercase, digits
 
 import docx
 import pytest
@@ -13,6 +11,7 @@ from bs4 import BeautifulSoup
 from tests.programs import find_program
 from tests.registry.formats.exporters.exported_text import extract_text
 from tests.registry.formats.exporters.samples import export
+from tests.wide_tables import build_layout, build_wide_note
 
 pytestmark = [pytest.mark.django_db, pytest.mark.programs]
 MARGIN_PT = 45
@@ -21,22 +20,6 @@ MARGIN_PT = 45
 def read_pages(pdf):
     boxes = subprocess.check_output([find_program("pdftotext"), "-bbox", "-", "-"], input=pdf)
     return BeautifulSoup(boxes, "html.parser").find_all("page")
-
-
-def build_wide_note(column_count):
-    """Return a record with one table, and the words in it."""
-    random = Random(column_count)
-    columns = []
-    for _ in range(column_count):
-        letters = random.choice([ascii_lowercase, ascii_uppercase, digits, "MWmw"])
-        length, word_count = random.choice([(2, 1), (6, 1), (11, 1), (20, 1), (7, 12)])
-        cells = [random.choice(["Start", "Length", "Mandatory", "MAX"])]
-        for _ in range(4):
-            cells.append(" ".join("".join(random.choices(letters, k=length)) for _ in range(word_count)))
-        columns.append(cells)
-    head, *rows = (" | ".join(row) for row in zip(*columns, strict=True))
-    text = "\n".join([head, " | ".join(["---"] * column_count), *rows])
-    return {"notes": [{"title": "Layout", "text": text}]}, set(text.split()) - {"|", "---"}
 
 
 def assert_legible(pdf, words):
@@ -77,3 +60,9 @@ def test_a_flat_diagram_shares_its_page(box_count):
     ]
     [page] = [page for page in read_pages(export("pdf", {"notes": notes})) if "Station1" in page.text]
     assert "Afterwards" in page.text
+
+
+def test_a_long_layout_is_one_table_with_its_head_on_each_page():
+    pdf = export("pdf", build_layout(500))
+    assert_legible(pdf, {f"SETTLEMENT_AMOUNT_{number}" for number in range(500)})
+    assert {page.text.count("Length") for page in read_pages(pdf) if "9(10)V99" in page.text} == {1}
