@@ -25,6 +25,7 @@ from registry.design.record.base import (
     YesNo,
 )
 from registry.design.record.contracts import StatusRange
+from registry.design.record.deadlines import Deadline
 from registry.design.record.notes import Digest, Pointer
 
 NAMES = ("order-service", "payment-service", "production", "staging", "a")
@@ -77,6 +78,7 @@ CODES = (
 )
 _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
     (TimeZone, st.sampled_from(("UTC", "America/Los_Angeles", "Etc/GMT+5"))),
+    (Deadline, st.sampled_from(("04:00 UTC", "23:30 Europe/Oslo"))),
     (Slug, st.sampled_from(NAMES)),
     (
         Line,

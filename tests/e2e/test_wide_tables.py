@@ -25,7 +25,8 @@ LIST_BROKEN_WORDS = """table => {
 @pytest.mark.parametrize("name", ["ann", "ivy"])
 def test_wide_tables_scroll_for_authors_and_readers(visit, list_page_problems, picture, name):
     store(build_layout(3) | build_wide_note(12)[0], Person.objects.get(username="ann"))
-    page = visit(name, "", viewport={"width": 390, "height": 800})
+    page = visit(name, "")
+    page.set_viewport_size({"width": 390, "height": 800})
     picture(page, f"wide-tables-{name}")
     for selector in (".free-text .table-wrap", ".table-wrap[data-list$=columns]"):
         table = page.locator(selector)

@@ -28,8 +28,7 @@ class Listing:
 def build_listing(request: SyntheticRequest, entries: Files) -> Listing | None:
     if len(entries) >= MAX_FILES:
         return None
-    parts = files.read(request.subject or "*").parts
-    pattern = "".join("*" if kind in ("place", "date") else text for kind, text in parts)
+    pattern = files.read(request.subject or "*").glob
     matching = [(name, changed_at) for name, changed_at in entries if fnmatchcase(name, pattern)]
     return Listing(matching, hash_plain([request.url, pattern]))
 
