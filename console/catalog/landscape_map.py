@@ -133,7 +133,7 @@ def _build_graph(agreements: Sequence[Agreement]) -> Graph:
         side
         for agreement in agreements
         for contract in agreement.contracts
-        for side in (contract.consumer, contract.provider)
+        for side in (contract.consumer, contract.through, contract.provider)
     ]
     slugs += [topic.producer for agreement in agreements for topic in agreement.topics]
     slugs += [

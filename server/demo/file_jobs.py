@@ -16,7 +16,7 @@ log = logging.getLogger(__name__)
 
 def keep_reporting(registry_url: str, token: str, slug: str) -> None:
     definition = load_file_definition(slug)
-    url = f"{registry_url}/api/v1/integrations/{slug}/file-deliveries"
+    url = f"{registry_url.rstrip('/')}/api/v1/integrations/{slug}/file-deliveries"
     headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
     opener = build_opener(ProxyHandler({}))
     reported_times = set()
@@ -33,7 +33,7 @@ def keep_reporting(registry_url: str, token: str, slug: str) -> None:
             try:
                 opener.open(Request(url, json.dumps(body).encode(), headers), timeout=10).close()  # noqa: S310
             except OSError as error:
-                log.info("A file of %s is reported later: %s", slug, error)
+                log.warning("A file of %s is reported later: %s", slug, error)
                 break
             reported_times.add(arrived_at)
         time.sleep(LOOK_EVERY_S)

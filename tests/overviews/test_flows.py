@@ -87,6 +87,7 @@ def test_an_event_that_no_topic_carries_still_reaches_its_reader(company, ann):
 def test_the_diagram_names_the_middleware(company, ann, protocol):
     company.draft("first", document=build_document(build_contract(protocol, "alpha", "beta", through="hub")))
     assert "Instrument Manager" in sign_in(ann).get("/integrations/first/").context["topology"]
+    assert "What depends on Instrument Manager" in text(sign_in(ann).get("/landscape/?system=hub"))
     assert answer(ann).startswith("Ask first: nothing live needs it, but planned")
 
 

@@ -248,9 +248,10 @@ def test_demo_board_has_every_instance_state_and_pending_work(db: None) -> None:
     assert ScheduledRelease.objects.waiting().get().environment.slug == "belgium"
 
 
-def test_services_call_every_integration_in_force() -> None:
+def test_services_use_every_integration_in_force() -> None:
     called = {traffic.integration for deployment in services.load_deployments() for traffic in deployment.traffic}
-    assert called == {story.slug for story in STORIES if story.state in ("active", "deprecated")}
+    fetched = {deployment.fetches_files_of for deployment in services.load_deployments()} - {""}
+    assert called ^ fetched == {story.slug for story in STORIES if story.state in ("active", "deprecated")}
 
 
 def test_running_services_continue_a_history_of_weeks(db: None, tmp_path: Path) -> None:
