@@ -75,7 +75,8 @@ class Consumer {
       return this.#decideAfterFailure(delivery, error, { isFinal: true });
     }
     return runInTransaction(database, async (transaction) => {
-      const isNew = await this.#table.claim(transaction.client, eventId, this.#group, String(delivery.source ?? ""));
+      const source = String(delivery.source ?? "");
+      const isNew = await this.#table.claimAtOnce(transaction.client, eventId, this.#group, source);
       if (!isNew) return { action: "duplicate", headers: {} };
       const failure = await runAndCommit(transaction, handler);
       return failure ? this.#decideAfterFailure(delivery, failure.error) : { action: "done", headers: {} };

@@ -1,6 +1,7 @@
 "use strict";
 
-/** @typedef {Pick<import("./api.js").PoolClient, "query">} Queryable */
+/** @import { PgClient, PoolClient } from "./api.js" */
+/** @typedef {Pick<PoolClient, "query">} Queryable */
 const { createHash } = require("./builtins.js").crypto;
 
 const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
@@ -30,21 +31,44 @@ class EventTable {
    */
   async claim(client, eventId, group, source) {
     if (!source) return this.#insert(client, eventId, group);
-    const prefix = buildSourcePrefix(group);
-    const sourceGroup = prefix + hash(source);
+    const sourceGroup = buildSourcePrefix(group) + hash(source);
     if (!(await this.#insert(client, eventId, sourceGroup))) return false;
     if (await this.#insert(client, eventId, group)) return true;
+    return this.#keepBesideOtherSource(client, eventId, group, sourceGroup);
+  }
+
+  /**
+   * Does the same in one round trip. If the event isn't new, the transaction must be rolled back.
+   * @param {PgClient} client @param {string} eventId @param {string} group @param {string} source
+   */
+  async claimAtOnce(client, eventId, group, source) {
+    if (!source) return this.#insert(client, eventId, group);
+    const sourceGroup = buildSourcePrefix(group) + hash(source);
+    const insert = `${this.#buildInsert()}, ($1, $3, ${UTC_NOW}) ON CONFLICT DO NOTHING RETURNING consumer_group AS name`;
+    const { rows } = await client.query(insert, [eventId, sourceGroup, group]);
+    if (!rows.some((row) => row.name === sourceGroup)) return false;
+    return rows.length === 2 || this.#keepBesideOtherSource(client, eventId, group, sourceGroup);
+  }
+
+  /**
+   * Deletes the source's row again, unless it was another source that stored the ID. Returns whether the row stays.
+   * @param {Queryable} client @param {string} eventId @param {string} group @param {string} sourceGroup
+   */
+  async #keepBesideOtherSource(client, eventId, group, sourceGroup) {
     const withdrawal = `DELETE FROM ${this.name} WHERE event_id = $1 AND consumer_group = $2 AND NOT EXISTS
       (SELECT 1 FROM ${this.name} WHERE event_id = $1 AND consumer_group <> $2 AND consumer_group LIKE $3)`;
-    const { rowCount } = await client.query(withdrawal, [eventId, sourceGroup, `${prefix}%`]);
+    const { rowCount } = await client.query(withdrawal, [eventId, sourceGroup, `${buildSourcePrefix(group)}%`]);
     return !rowCount;
   }
 
   /** @param {Queryable} client @param {string} eventId @param {string} group */
   async #insert(client, eventId, group) {
-    const insert = `INSERT INTO ${this.name} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
-    const { rowCount } = await client.query(`${insert} ON CONFLICT DO NOTHING`, [eventId, group]);
+    const { rowCount } = await client.query(`${this.#buildInsert()} ON CONFLICT DO NOTHING`, [eventId, group]);
     return Boolean(rowCount);
+  }
+
+  #buildInsert() {
+    return `INSERT INTO ${this.name} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
   }
 
   /** @param {Queryable} client @param {number} windowMs @param {string | undefined} group */

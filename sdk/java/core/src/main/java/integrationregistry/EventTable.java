@@ -4,13 +4,16 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.OptionalLong;
 
 /**
  * The table of processed events, and all statements on it.
@@ -62,6 +65,27 @@ record EventTable(String name) {
     return !claim.hasSource() || claimId(connection, claim.eventId(), claim.group(), claim.claimedAt());
   }
 
+  /** Does the same in one round trip. Returns the ID of the transaction if the event is new. */
+  OptionalLong storeInPostgres(Connection connection, Claim claim) throws SQLException {
+    String secondRow = claim.hasSource() ? ", (?, ?, ?)" : "";
+    String sql = buildInsert() + secondRow + " ON CONFLICT DO NOTHING RETURNING consumer_group, txid_current()";
+    try (var insert = connection.prepareStatement(sql)) {
+      String ownGroup = claim.ownGroup();
+      bind(insert, 1, claim.eventId(), ownGroup, claim.claimedAt());
+      if (claim.hasSource()) {
+        bind(insert, 4, claim.eventId(), claim.group(), claim.claimedAt());
+      }
+      var transactionIds = new HashMap<String, Long>();
+      var newRows = insert.executeQuery();
+      while (newRows.next()) {
+        transactionIds.put(newRows.getString(1), newRows.getLong(2));
+      }
+      boolean isNew = transactionIds.containsKey(ownGroup)
+          && (transactionIds.containsKey(claim.group()) || hasOtherSource(connection, claim.eventId(), claim.group()));
+      return isNew ? OptionalLong.of(transactionIds.get(ownGroup)) : OptionalLong.empty();
+    }
+  }
+
   /** Also fails if the effect caught an error, after which PostgreSQL would silently commit nothing. */
   void requireStored(Connection connection, Claim claim) throws SQLException {
     if (!hasRow(connection, "", claim.eventId(), claim.ownGroup())) {
@@ -99,9 +123,7 @@ record EventTable(String name) {
   private boolean hasRow(Connection connection, String condition, Object... parameters) throws SQLException {
     String sql = "SELECT 1 FROM " + name + " WHERE event_id = ? AND consumer_group = ?" + condition;
     try (var select = connection.prepareStatement(sql)) {
-      for (int index = 0; index < parameters.length; index++) {
-        select.setObject(index + 1, parameters[index]);
-      }
+      bind(select, 1, parameters);
       return select.executeQuery().next();
     }
   }
@@ -113,6 +135,10 @@ record EventTable(String name) {
       return true;
     }
     connection.rollback(beforeInsert);
+    return hasOtherSource(connection, eventId, group);
+  }
+
+  private boolean hasOtherSource(Connection connection, String eventId, String group) throws SQLException {
     String sql = "SELECT count(*) FROM " + name + " WHERE event_id = ? AND consumer_group LIKE ?";
     try (var select = connection.prepareStatement(sql)) {
       select.setString(1, eventId);
@@ -135,12 +161,19 @@ record EventTable(String name) {
     }
   }
 
+  private static void bind(PreparedStatement statement, int firstIndex, Object... parameters) throws SQLException {
+    for (int index = 0; index < parameters.length; index++) {
+      statement.setObject(firstIndex + index, parameters[index]);
+    }
+  }
+
+  private String buildInsert() {
+    return "INSERT INTO " + name + " (event_id, consumer_group, processed_at) VALUES (?, ?, ?)";
+  }
+
   private boolean insert(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
-    String sql = "INSERT INTO " + name + " (event_id, consumer_group, processed_at) VALUES (?, ?, ?)";
-    try (var insert = connection.prepareStatement(sql)) {
-      insert.setString(1, eventId);
-      insert.setString(2, group);
-      insert.setObject(3, now);
+    try (var insert = connection.prepareStatement(buildInsert())) {
+      bind(insert, 1, eventId, group, now);
       insert.executeUpdate();
       return true;
     } catch (SQLException e) {

@@ -2,8 +2,8 @@ package integrationregistry;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -23,6 +23,7 @@ final class MessageTry<T> {
   private final ConsumerTransactions<T> transactions;
   private final EventTable table;
   private final EventTable.Claim claim;
+  private OptionalLong transactionId = OptionalLong.empty();
   private boolean isCommitting;
 
   MessageTry(ConsumerTransactions<T> transactions, EventTable table, EventTable.Claim claim) {
@@ -43,16 +44,13 @@ final class MessageTry<T> {
   private Ending runInTransaction(LiveConsumer.Handler<T, ?> handler) throws SQLException {
     try (var transaction = transactions.begin()) {
       Connection connection = transaction.connection();
-      if (!table.store(connection, claim)) {
+      if (!storeClaim(connection)) {
         return new Ending(State.DUPLICATE, null);
       }
-      // Other databases, such as H2, release a savepoint without complaint after its transaction has ended.
-      boolean isPostgres = "PostgreSQL".equals(connection.getMetaData().getDatabaseProductName());
-      Savepoint savepoint = isPostgres ? connection.setSavepoint() : null;
       try {
         handler.handle(transaction.handlerArgument());
         transaction.commit(() -> {
-          requireIntact(connection, savepoint);
+          requireIntact(connection);
           isCommitting = true;
         });
         return new Ending(State.COMMITTED, null);
@@ -62,16 +60,33 @@ final class MessageTry<T> {
     }
   }
 
+  private boolean storeClaim(Connection connection) throws SQLException {
+    if (!"PostgreSQL".equals(connection.getMetaData().getDatabaseProductName())) {
+      return table.store(connection, claim);
+    }
+    transactionId = table.storeInPostgres(connection, claim);
+    return transactionId.isPresent();
+  }
+
   /** COMMIT reports no error in a transaction that has ended or failed. */
-  private void requireIntact(Connection connection, Savepoint savepoint) {
+  private void requireIntact(Connection connection) {
     try {
-      if (savepoint == null) {
+      if (transactionId.isEmpty()) {
         table.requireStored(connection, claim);
       } else {
-        connection.releaseSavepoint(savepoint);
+        requireSameTransaction(connection);
       }
     } catch (SQLException e) {
       throw new IllegalStateException("the handler returned, but its transaction has failed or ended", e);
+    }
+  }
+
+  private void requireSameTransaction(Connection connection) throws SQLException {
+    try (var select = connection.prepareStatement("SELECT txid_current()")) {
+      var current = select.executeQuery();
+      if (!current.next() || current.getLong(1) != transactionId.getAsLong()) {
+        throw new SQLException("this is not the transaction that claimed the event");
+      }
     }
   }
 
