@@ -13,6 +13,8 @@ from console.set_up.subscriptions import Subscription
 from registry.design.record.contracts import HTTP, Contract
 from registry.support import sdk_packages
 
+CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your work into apply."
+
 
 @dataclass(frozen=True, slots=True)
 class Step:
@@ -86,6 +88,17 @@ def list_consumer_steps(slug: str, subscription: Subscription, url: str) -> dict
             "Run this daily to delete old IDs. If the group reads other records too, first add their consumers.",
         ),
     ]
+    steps["Spring Boot"][-1:] = [
+        render(
+            "spring-rabbitmq",
+            "Set up spring-boot-starter-rabbitmq (before Boot 4.2: spring-boot-starter-amqp), and add this.",
+        ),
+        render("spring-consumer", f"Add this class to a service that uses JDBC or JPA. {CONSUMER_ADVICE}"),
+    ]
+    steps["Java"].append(render("java-consumer", f"Add com.rabbitmq:amqp-client and this class. {CONSUMER_ADVICE}"))
+    steps["Node.js"][-1] = render(
+        "node-consumer", f"Run this as consume.mjs, with DATABASE_URL and RabbitMQ's BROKER_URL. {CONSUMER_ADVICE}"
+    )
     return steps
 
 

@@ -28,6 +28,7 @@ class Ledger:
         self.execute = connection.execute
         self.address = {name: getattr(connection.info, name) for name in ("host", "port", "user", "password")}
         self.address["name"] = connection.info.dbname
+        self.url = "postgresql://{host}:{port}/{name}?user={user}&password={password}".format(**self.address)
         self.execute("SET lock_timeout = '10s'")
         self.execute(TABLES + schema())
         for event in CASES["events"]:
