@@ -3,6 +3,7 @@
 import os
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -24,7 +25,7 @@ def start_postgres(programs, home, port, superuser, password):
 
 
 @contextmanager
-def run_postgres(programs):
+def run_postgres(programs: Path) -> Iterator[str]:
     """Yield the superuser's URL."""
     with tempfile.TemporaryDirectory(prefix="registry-postgres-") as home:
         port = find_free_port()
