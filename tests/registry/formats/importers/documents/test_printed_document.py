@@ -3,6 +3,7 @@
 import pytest
 
 from registry.design.record import documents
+from registry.design.record.topics import MessageRetry
 from registry.formats.importers import ImportOptions
 from registry.models import Environment, System, Team
 from registry.services.authoring import uploads
@@ -68,11 +69,14 @@ def test_the_word_export_imports_with_no_wrong_value(slug):
     fill_catalog(record)
     imported = check_import(record)
     copy = documents.parse(imported.document)
-    assert (copy.parties, copy.topics, copy.saga.steps) == (record.parties, record.topics, record.saga.steps)
+    # Retries stand in a sentence, so they are reported, and kept as a note.
+    topics = tuple(topic.model_copy(update={"retry": MessageRetry()}) for topic in record.topics)
+    assert (copy.parties, copy.topics, copy.saga.steps) == (record.parties, topics, record.saga.steps)
     assert copy.monitoring.metrics == record.monitoring.metrics
     assert copy.monitoring.alert_routes == record.monitoring.alert_routes
     assert copy.testing.scenarios == record.testing.scenarios
     report = str(imported.left_out)
+    assert all(f"Retries of {topic.name}" in report for topic in record.topics if topic.retry.max_retries)
     assert all(event.name in report for event in record.events)
     for contract in record.contracts:
         assert all(operation.path in report for operation in contract.operations if operation.path)
