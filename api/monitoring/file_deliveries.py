@@ -23,7 +23,7 @@ class NewFileDelivery(Shape):
     contract: Text = Field(default="", examples=["settlement-file"])
     """Only needed if the integration has several contracts for files."""
     file_name: Text = Field(default="", examples=["settlement-2027-01-04.csv"])
-    """Shown on the overview."""
+    """Shown on the overview. It has to fit the signed pattern, and may have a folder."""
     arrived_at: AwareDatetime | None = Field(default=None, strict=False)
     """With its offset from UTC. Default: now."""
 

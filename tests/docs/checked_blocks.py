@@ -7,6 +7,7 @@ CALLS = {
     "value": find_block("reference/records-api.md", "PATCH"),
     "confluence": find_block("design/confluence.md"),
     "rules": find_block("monitor/alert-files.md", "curl"),
+    "delivery": find_block("monitor/late-files.md"),
     "lists": find_block("reference/configuration.md"),
     "export": find_block("reference/exports.md"),
     "report": find_block("reference/live-settings.md", "curl"),

@@ -9,11 +9,13 @@ import subprocess
 import pytest
 
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
+from registry.services.authoring import integrations, revisions
 from server.places import PROJECT
+from tests import states
 from tests.api.conftest import issue_service_token as issue_service_token
 from tests.docs.checked_blocks import CALLS
-from tests.landscape import get_group
+from tests.landscape import build_document, get_group
+from tests.overviews.transfers import build_contract
 from tests.programs import find_program
 
 pytestmark = pytest.mark.programs
@@ -103,3 +105,16 @@ def test_a_service_reads_its_settings_and_reports(run, issue_service_token, tmp_
     assert "resilience4j" in (tmp_path / "application-registry.yml").read_text()
     answer = run(CALLS["report"].script.replace("9f1b…", "9f1b" * 16), token)
     assert json.loads(answer) == json.loads(CALLS["report"].text.splitlines()[-1])
+
+
+def test_a_job_reports_its_file(run, catalog, ann, ada, sign):
+    contract = build_contract("file", "order-service", "payment-service")
+    contract["definition"] |= {"file_pattern": "settlement-{date}.csv", "file_format": "csv"}
+    contract["authentication"] = {"type": "ssh_key"}
+    document = build_document(contracts=[contract])
+    document["overview"]["type"] = "file_based"
+    ledger = integrations.create(name="Ledger", slug="payments-to-ledger", document=document, by=ann)
+    sign(states.submit(ledger.revisions.get(), by=ann))
+    holder = {"system": catalog.systems["order-service"], "environment": catalog.environments["production"]}
+    _, token = tokens.issue_service(name="job", **holder, by=ada)
+    assert json.loads(run(CALLS["delivery"].script, token))["contract"] == contract["name"]

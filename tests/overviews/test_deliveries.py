@@ -119,6 +119,7 @@ def test_wrong_reports_are_refused_and_a_repeated_one_counts_once(clearing):
     clearing.company.promote("clearing")
     assert [clearing.report(system).status_code for system in ("gamma", "delta")] == [404, 404]
     assert "Write alpha-beta." in clearing.report(contract="other").text
+    assert "doesn't fit clearing-{date}.dat" in clearing.report(file_name="wrong.csv").text
     for time in ("2999-01-01T00:00:00Z", "1999-01-01T00:00:00Z", f"{timezone.now():%FT%T}", "today"):
         assert clearing.report(arrived_at=time).status_code == 422
     for _ in range(2):

@@ -1,7 +1,7 @@
 """Compares deliveries with their deadlines. Nothing here reads the database or the clock."""
 
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta, tzinfo
+from datetime import UTC, datetime, tzinfo
 from enum import StrEnum
 from math import ceil
 from typing import NamedTuple
@@ -58,8 +58,8 @@ class DueFile:
     def margin(self) -> str:
         if self.arrival is None:
             return ""
-        minutes = ceil(abs(self.arrival.at - self.due_at) / timedelta(minutes=1))
-        return f"{format_seconds(60 * minutes)} {'late' if self.is_missed else 'early'}"
+        seconds = ceil(abs(self.arrival.at - self.due_at).total_seconds())
+        return f"{format_seconds(seconds // 60 * 60 or seconds)} {'late' if self.is_missed else 'early'}"
 
 
 @dataclass(slots=True)

@@ -1,11 +1,14 @@
 """Stores the deliveries that jobs report and that folder checks see."""
 
 from datetime import datetime, timedelta
+from fnmatch import fnmatchcase
+from pathlib import PureWindowsPath
 
 from django.db import transaction
 from django.utils import timezone
 
 from registry.design import secret_text
+from registry.design.definitions.files import read as read_pattern
 from registry.design.record.base import MAX_LINE_LENGTH
 from registry.design.record.contracts import Contract
 from registry.models import Environment, FileDelivery, FileFeed, Integration, LivePeriod, SyntheticCheck, System
@@ -32,7 +35,8 @@ def report(
     """Record a file that has arrived, by default now. A report with the same name and time changes nothing."""
     now = timezone.now()
     stated_at = arrived_at or now
-    names = sorted({own.name or "" for own in _list_file_contracts(integration, environment, by)})
+    contracts = _list_file_contracts(integration, environment, by)
+    names = sorted({own.name or "" for own in contracts})
     if not names:
         raise Conflict(f"{environment.name} serves no contract for files.", "Release a version that has one.")
     if not contract and len(names) == 1:
@@ -45,6 +49,13 @@ def report(
     elif stated_at < now - RETENTION:
         validator.add_error("arrived_at", f"is over {RETENTION.days} days ago", "Check the year, or leave it out.")
     name = _clean_name(validator.clean_line("file_name", file_name, max_length=MAX_LINE_LENGTH, required=False))
+    patterns = [own.definition.file_pattern or "*" for own in contracts if own.name == contract]
+    if (
+        name
+        and patterns
+        and not any(fnmatchcase(PureWindowsPath(name).name, read_pattern(text).glob) for text in patterns)
+    ):
+        validator.add_error("file_name", f"doesn't fit {patterns[0]}", "Report the signed file, or leave its name out.")
     validator.raise_if_invalid()
     feed = _lock_feed(integration.pk, environment.pk, contract)
     feed.reported_since = feed.reported_since or now
