@@ -1,12 +1,18 @@
 """What a new layout does to a reader that was written for the old one."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ..definitions.layouts import Field, Misfit, RecordLayout, format_positions, list_records
+from ..definitions.layouts import Field, RecordLayout, list_records
 from ..record.columns import Column
 from .effects import VerdictName
+
+_PASTED_RULE = re.compile(
+    r"(?:^|; )[\w ]{0,20}(?:value|content|format|pic|decimal|usage)[^:;]{0,20}: [^;]*", re.IGNORECASE
+)
+"""What pasting puts into a description for want of a field, such as Value: YYMMDD."""
 
 
 class Difference(NamedTuple):
@@ -15,6 +21,8 @@ class Difference(NamedTuple):
     what: str
     old: Field | None = None
     new: Field | None = None
+    cell: str = ""
+    """The name of the value that differs, if it is a single one."""
 
 
 def compare_layouts(old_columns: Sequence[Column], new_columns: Sequence[Column]) -> Iterator[Difference]:
@@ -40,11 +48,6 @@ def _list_read_fields(record: RecordLayout) -> list[Field]:
     return [field for field in record.fields if not field.column.is_filler]
 
 
-def _list_overlaps(record: RecordLayout) -> list[Misfit]:
-    misfits = RecordLayout(record.name, _list_read_fields(record)).iter_misfits()
-    return [misfit for misfit in misfits if misfit.overlapped]
-
-
 def _list_names(record: RecordLayout) -> set[str | None]:
     return {field.column.name for field in _list_read_fields(record)}
 
@@ -56,12 +59,12 @@ def _compare_records(old: RecordLayout, new: RecordLayout) -> Iterator[Differenc
     for field in _list_read_fields(old):
         if namesakes := unmatched_by_name[field.column.name]:
             successor = namesakes.pop(0)
-            for verdict, what in _compare_fields(field.column, successor.column):
-                yield Difference(verdict, new.name, f"{field.name} {what}", field, successor)
+            for verdict, cell, what in _compare_fields(field.column, successor.column):
+                yield Difference(verdict, new.name, f"{field.name} {what}", field, successor, cell)
         else:
             yield Difference("breaking", new.name, f"{field.name} was removed or renamed", field)
-    old_overlaps = {misfit.positions for misfit in _list_overlaps(old)}
-    for positions, field, overlapped in _list_overlaps(new):
+    old_overlaps = {misfit.positions for misfit in old.iter_misfits() if misfit.overlapped}
+    for positions, field, overlapped in new.iter_misfits():
         if overlapped and positions not in old_overlaps:
             yield Difference("breaking", new.name, f"{field.name} now overlaps {overlapped.name}", new=field)
     if old.length != new.length:
@@ -69,10 +72,13 @@ def _compare_records(old: RecordLayout, new: RecordLayout) -> Iterator[Differenc
         yield Difference("not_compared", new.name, what, old.fields[-1], new.fields[-1])
 
 
-def _compare_fields(old: Column, new: Column) -> Iterator[tuple[VerdictName, str]]:
-    if old.positions != new.positions:
-        yield "breaking", f"has {format_positions(new.positions)} instead of {format_positions(old.positions)}"
-    if old.type and new.type and old.type != new.type:
-        yield "breaking", f"has the type {new.type} instead of {old.type}"
+def _compare_fields(old: Column, new: Column) -> Iterator[tuple[VerdictName, str, str]]:
+    for cell in ("start", "length", "type"):
+        before, after = getattr(old, cell), getattr(new, cell)
+        if before and after and before != after:
+            yield "breaking", cell, f"has the {cell} {after} instead of {before}"
     if old.required and not new.required:
-        yield "not_compared", "may now be empty"
+        yield "not_compared", "required", "may now be empty"
+    has_other_rules = _PASTED_RULE.findall(old.description or "") != _PASTED_RULE.findall(new.description or "")
+    if has_other_rules or (not old.type and old.description != new.description):
+        yield "not_compared", "description", "has another description, which may state its format"

@@ -78,11 +78,11 @@ def _judge_without_layout(before: Contract, after: Contract, change: Change) -> 
 
 
 def _judge_layouts(before: Contract, after: Contract, changes: Sequence[Change]) -> EffectsByChange:
-    """Each difference is shown with the changes of its row."""
+    """Each difference is shown with one change of its row."""
     effects: EffectsByChange = {(change.kind, change.path): [] for change in changes}
     by_old_step, by_new_step = defaultdict(list), defaultdict(list)
     for change in changes:
-        if change.kind == "moved" or change.path.endswith(".description"):
+        if change.kind == "moved":
             continue
         if change.spec or change.kind != "added":
             by_old_step[pointers.split(change.was or change.path)[4]].append(change)
@@ -94,8 +94,9 @@ def _judge_layouts(before: Contract, after: Contract, changes: Sequence[Change])
         causes = by_new_step[new_steps[difference.new.row]] if difference.new else []
         if difference.old and not causes:
             causes = by_old_step[old_steps[difference.old.row]]
-        for change in causes or changes[:1]:
-            effects[change.kind, change.path].append(_build_effect(after, difference))
+        exact_causes = [change for change in causes if change.spec and change.spec.name == difference.cell]
+        cause = (exact_causes or causes or changes)[-1]
+        effects[cause.kind, cause.path].append(_build_effect(after, difference))
     return effects
 
 

@@ -13,7 +13,7 @@ HEADINGS = {
     "position pos location loc offset columns cols",
     "end": "end ending to thru through stop last",
     "length": "length len size width maxlength bytes characters chars",
-    "type": "type datatype format picture pic attributes",
+    "type": "type datatype format picture pic attributes contents content",
     "required": "required mandatory usage req mo moc mro requirement inclusionrequirement",
     "description": "description",
     "filler": "filler",

@@ -40,6 +40,10 @@ class _Section:
     title: str = ""
     fields: list[dict[str, Any]] = field(default_factory=list)
 
+    def is_continued_at(self, start: int | None) -> bool:
+        last = self.fields[-1]
+        return bool(last["start"] is not None and last["start"] + (last["length"] or 1) == start)
+
 
 def parse_layout(rows: Sequence[Row]) -> PastedLayout | None:
     """Return None if no row has the headings of a layout. Raises UnreadableText."""
@@ -126,16 +130,15 @@ class _Reader:
         return plain
 
     def _add(self, plain: dict[str, Any]) -> None:
-        """A title names a record type where the positions begin anew. An empty cell continues the type above it."""
+        """A title names a record type unless the positions run on. An empty cell continues the type above it."""
         last = self.sections[-1] if self.sections else None
         record_titles = [title for title in self.titles if _RECORD_TITLE.search(title)]
         start = plain["start"]
-        begins_anew = (
-            bool(record_titles) if start is None else bool(last and start <= 1 and start == last.fields[0]["start"])
-        )
+        begins_anew = bool(last and start in (0, 1) and start == last.fields[0]["start"])
+        is_new_record = bool(record_titles and last and not last.is_continued_at(start))
         if own_type := plain.get("record_type"):
             self.sections.append(_Section(own_type))
-        elif last is None or (begins_anew and self.titles):
+        elif last is None or is_new_record or (begins_anew and self.titles):
             title = (record_titles or self.titles or [""])[-1]
             self.sections.append(_Section(title))
             self.titles = [other for other in self.titles if other != title]

@@ -150,3 +150,13 @@ def test_a_deadline_has_one_stored_spelling(typed):
 def test_an_unclear_deadline_is_refused(typed, cause):
     with pytest.raises(documents.InvalidRecord, match=cause):
         documents.parse({"contracts": [{"definition": {"deadline": typed}}]})
+
+
+def test_a_title_names_the_record_type_of_a_few_later_fields():
+    sheet = "Detail\nName;Position;Contents\nKind;1-2;'6'\nDetail, continued\nSum;3-94;N\nFile Control (9)\nRun;56-61;N"
+    fields = parse_layout(split_cells(sheet, ";")).fields
+    assert [(field["record_type"], field["type"]) for field in fields] == [
+        ("Detail", "'6'"),
+        ("Detail", "N"),
+        ("File Control (9)", "N"),
+    ]

@@ -15,7 +15,7 @@ from tests.layouts import generate_layout
 from tests.overviews.transfers import build_contract
 
 EDITS = ("resize", "insert", "append", "remove", "swap", "use filler", "split filler", "blank", "retype", "describe")
-PLACED = [{"name": "Date", "start": 1, "length": 8}]
+PLACED = [{"name": "Date", "type": "N", "start": 1, "length": 8}]
 UNPLACED = [{"name": "Date"}]
 
 
@@ -96,7 +96,7 @@ def test_the_verdict_names_the_reader(written_by, reader):
     before = build_record(PLACED, written_by=written_by)
     verdict = judge_records(before, build_record([PLACED[0] | {"length": 6}], written_by=written_by))
     [sentence] = verdict.breaking
-    assert f"Date has positions 1 to 6 instead of positions 1 to 8. {reader} can misread the file." in sentence
+    assert f"Date has the length 6 instead of 8. {reader} can misread the file." in sentence
     assert ("changed", "contracts[billing-bank].definition.columns[Date].length") in verdict.by_change
 
 
@@ -111,6 +111,13 @@ def test_the_verdict_names_the_reader(written_by, reader):
         (PLACED, [*PLACED, PLACED[0] | {"record_type": "Trailer"}], "not_compared"),
         ([*PLACED, PLACED[0] | {"record_type": "Trailer"}], PLACED, "breaking"),
         (PLACED, [*PLACED, {"name": "Flag", "start": 8, "length": 1}], "breaking"),
+        (PLACED, [*PLACED, {"name": "Filler", "start": 8, "length": 1}], "breaking"),
+        (
+            [PLACED[0] | {"description": "Value: YYMMDD"}],
+            [PLACED[0] | {"description": "Value: DDMMYY"}],
+            "not_compared",
+        ),
+        ([PLACED[0] | {"type": None}], [PLACED[0] | {"type": None, "description": "DDMMYY"}], "not_compared"),
         ([PLACED[0] | {"required": True}], PLACED, "not_compared"),
     ],
 )
