@@ -25,7 +25,7 @@ from registry.models import Environment, Revision, System, contacts, landscape
 from registry.models.live_periods import select_environment_names
 from registry.models.sql import Sql
 
-_OBJECTIVES = """SELECT jsonb_agg(jsonb_build_array(contract -> 'consumer', contract -> 'rto', contract -> 'name'))
+_OBJECTIVES = """SELECT jsonb_agg(jsonb_build_array(contract -> 'rto', contract -> 'name'))
     FROM jsonb_array_elements({} -> 'contracts') contract"""
 
 
@@ -126,7 +126,7 @@ def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool
         agreement, system = dependency.agreement, systems[dependency.system]
         impact, common_rto, contracts, stored_answers = designs[agreement.revision_id]
         answers = parse_answers(stored_answers)
-        rto, rto_in_words = _find_rto(system.slug, common_rto, contracts or [], answers)
+        rto, rto_in_words = _find_rto(dependency, common_rto, contracts or [], answers)
         # The reader of an event needn't be a party.
         team, address = str(system.team or ""), contacts.find_address(system)
         if contact := party_contacts.get((agreement.revision_id, system.slug)):
@@ -180,13 +180,23 @@ def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependenc
         elif needed != slug:
             continue
         dependencies += [Dependency(dependent, steps, needed, agreement) for agreement in own_agreements]
-    return dependencies
+    # With two directions, an outage comes back to a system over the integration that it has already lost.
+    lost_directly = {(own.system, own.agreement.slug) for own in dependencies if own.steps == 1}
+    return [own for own in dependencies if own.steps == 1 or (own.system, own.agreement.slug) not in lost_directly]
 
 
-def _find_rto(slug: str, common_rto: str | None, contracts: list[Any], answers: list[Answer]) -> tuple[str, str]:
+def _find_rto(
+    dependency: Dependency, common_rto: str | None, contracts: list[Any], answers: list[Answer]
+) -> tuple[str, str]:
     """Return the shortest duration, and the answers in place of one, which can't be compared with it."""
     common_answer = "" if common_rto else describe_answers(answers, "sla", ServiceLevels)["rto"]
-    own_contracts = [(rto, name) for consumer, rto, name in contracts if consumer == slug] or [(None, "")]
+    need = dependency.system, dependency.needs
+    names = {
+        contract.name
+        for contract in dependency.agreement.contracts
+        if contract.consumer == dependency.system or need in contract.flow.list_needs()
+    }
+    own_contracts = [(rto, name) for rto, name in contracts if name in names] or [(None, "")]
     durations, texts = [], []
     for rto, name in own_contracts:
         durations.append(rto or common_rto)

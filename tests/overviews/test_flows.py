@@ -2,12 +2,14 @@
 
 import random
 import re
+from importlib import import_module
 from itertools import pairwise
 
 import pytest
+from django.db import connection
 from django.test import Client
 
-from registry.models import Integration, Person, System
+from registry.models import IndexedContract, Integration, Person, System
 from registry.services.accounts import tokens
 from registry.services.catalog import entries, removal
 from registry.support.errors import Conflict
@@ -45,6 +47,9 @@ def test_the_overviews_agree_with_the_traffic(company, ann, seed):
         while further := list_disappointed(contracts, down):
             down |= further
         hits = browser.get(f"/systems/{system}/down/").context["hits"]
+        assert len({(hit.system, hit.integration, hit.steps == 1) for hit in hits}) == len(
+            {(hit.system, hit.integration) for hit in hits}
+        )
         map_view = browser.get(f"/landscape/?system={system}").context["map_view"]
         actual[system] = {
             "directly": {hit.system for hit in hits if hit.steps == 1},
@@ -132,3 +137,14 @@ def test_middleware_in_use_is_not_deleted(company, ada):
     company.draft("orders", document=build_document(build_contract("other", "alpha", "beta", through="hub")))
     with pytest.raises(Conflict, match="orders"):
         removal.delete_system(System.objects.get(slug="hub"), by=ada)
+
+
+def test_after_an_upgrade_the_reader_of_an_upload_is_hit_with_its_contracts_rto(company, ann):
+    go_live(
+        company, "first", build_document(build_contract("file", "alpha", "beta", written_by="consumer", rto="PT4H"))
+    )
+    IndexedContract.objects.update(written_by="")
+    with connection.cursor() as cursor:
+        cursor.execute(import_module("registry.migrations.0140_flows").FILL_WRITERS)
+    [hit] = sign_in(ann).get("/systems/alpha/down/").context["hits"]
+    assert (hit.system, hit.rto) == ("beta", "PT4H")
