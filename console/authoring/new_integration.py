@@ -69,6 +69,7 @@ class NewIntegrationForm(forms.Form):
     written_by = forms.ChoiceField(label="Who writes the file?", choices=WRITERS, required=False)
     protocol_name = _build_text_field("Protocol", placeholder="e.g. HL7 v2 over MLLP")
     through = _build_text_field("Gateway or middleware", list="systems", placeholder="If there is one")
+    through_team = _build_text_field("Middleware's team", list="teams", placeholder="If the system is new")
     address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False, help_text="Needed before the review.")
@@ -169,7 +170,9 @@ def _create_from_template(
         known=known,
         contract_name=answers["contract"],
         details=skeletons.ContractDetails(answers["written_by"], answers["protocol_name"]),
-        through=answers["through"] if answers["start"] in ("files", "two-way") else "",
+        middleware=starting.Side("through", answers["through"], answers["through_team"])
+        if answers["start"] in ("files", "two-way")
+        else None,
         by=by,
     )
 

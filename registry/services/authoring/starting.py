@@ -24,7 +24,7 @@ MISTYPED_SIMILARITY = 0.85
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """The consumer or the provider as typed: a system and its team, each by name or slug. Both may be empty."""
+    """A party or the middleware as typed: a system and its team, each by name or slug. Both may be empty."""
 
     role: str
     system: str = ""
@@ -45,7 +45,7 @@ def start(
     known: KnownParts | None = None,
     contract_name: str = "",
     details: skeletons.ContractDetails = skeletons.NO_DETAILS,
-    through: str = "",
+    middleware: Side | None = None,
     by: Person,
 ) -> tuple[Integration, list[str]]:
     """Create an integration. Return it, and what was added to the catalog. Name and slug follow from the systems.
@@ -58,11 +58,8 @@ def start(
     resolver = _Resolver(by)
     # Both sides are looked up first, because after its first write a transaction sees what external users don't.
     systems = {side: _find(System, side.system, side.role) for side in (consumer, provider)}
-    middleware = _find(System, through, "through")
-    if through and middleware is None:
-        resolver.validator.add_error(
-            "through", "is not in the catalog", "Correct it, or leave it empty and add it in the draft."
-        )
+    if middleware:
+        systems[middleware] = _find(System, middleware.system, middleware.role)
     only_team = _find_only_team(systems)
     matches = []
     for side, system in systems.items():
@@ -76,6 +73,9 @@ def start(
         if not side.system:
             resolver.validator.add_error(side.role, "is missing", "Name the system, or give the integration a name.")
     resolver.validator.raise_if_invalid()
+    through = parties.pop().get("system") if middleware else None
+    if through:
+        resolver.systems.pop()
     if len(resolver.systems) == 2 and resolver.systems[0] == resolver.systems[1]:
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
     # Calls and uploads go from the consumer to the provider. Events and downloads go the other way.
@@ -94,9 +94,9 @@ def start(
     document["overview"] = document.get("overview", {}) | overview
     if known:
         known.fill(document)
-    if middleware:
+    if through:
         for contract in document.get("contracts", ()):
-            contract["through"] = middleware.slug
+            contract["through"] = through
     if contract_name and document.get("contracts"):
         document["contracts"][0]["name"] = contract_name
     return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions

@@ -10,7 +10,6 @@ from registry.design.record.contracts import Protocol
 from registry.design.rules import check
 from registry.design.rules.base import Catalog
 from registry.services.authoring import revisions
-from registry.services.catalog import entries
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, load_revision, start
 from tests.overviews.transfers import build_contract, build_document
@@ -66,13 +65,12 @@ def test_middleware_must_be_in_the_catalog(catalog, ann):
     findings = check(record, Catalog(systems=frozenset("ab")))
     assert [finding.path for finding in findings if finding.code == "system-unknown"] == ["contracts[a-b].through"]
     response = sign_in(ann).post("/integrations/new/", {"name": "Lab", "start": "two-way", "through": "Hub"})
-    assert list(response.context["form"].errors) == ["through"]
+    assert list(response.context["form"].errors) == ["through_team"]
 
 
 @pytest.mark.parametrize("address", ["mllp://lab.example:6661", "https://lab.example/hl7"])
-def test_one_form_starts_a_two_way_record_whose_address_is_only_text(catalog, ann, ada, address):
-    entries.save_system(slug="hub", name="Instrument Manager", team=catalog.teams["platform"], by=ada)
-    client = start(ann, "two-way", protocol_name="HL7 v2", through="instrument manager", address=address)
+def test_one_form_starts_a_two_way_record_whose_address_is_only_text(catalog, ann, address):
+    client = start(ann, "two-way", protocol_name="HL7 v2", through="Hub", through_team="Platform", address=address)
     revision, page = load_revision(), client.get(DESIGN)
     assert [finding.message for finding in revisions.list_findings(revision) if finding.severity == "error"] == []
     assert [contract.through for contract in revision.record.contracts] == ["hub", "hub"]
