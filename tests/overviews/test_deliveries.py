@@ -47,8 +47,8 @@ class Clearing:
         go_live(self.company, "clearing", self.build_document(**definition))
 
     def report(self, system="alpha", environment="production", **body):
-        holder = {"system": System.objects.get(slug=system), "environment": Environment.objects.get(slug=environment)}
-        _, secret = tokens.issue_service(name="job", **holder, by=self.company.ada)
+        system, environment = System.objects.get(slug=system), Environment.objects.get(slug=environment)
+        _, secret = tokens.issue_service(name="job", system=system, environment=environment, by=self.company.ada)
         return Client().post(URL, body, "application/json", headers={"Authorization": f"Bearer {secret}"})
 
     @property

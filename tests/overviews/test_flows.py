@@ -4,6 +4,7 @@ import random
 import re
 from importlib import import_module
 from itertools import pairwise
+from typing import Any
 
 import pytest
 from django.db import connection
@@ -41,7 +42,8 @@ def test_the_overviews_agree_with_the_traffic(company, ann, seed):
         through = rng.choice((None, "hub", "hub", third))
         contracts.append(build_contract(protocol, consumer, provider, written_by=written_by, through=through))
         go_live(company, f"record-{number}", build_document(contracts[-1]))
-    actual, expected = {}, {}
+    actual: dict[str, Any] = {}
+    expected: dict[str, Any] = {}
     for system in (*SYSTEMS, "hub"):
         direct, down = list_disappointed(contracts, {system}), {system}
         while further := list_disappointed(contracts, down):
@@ -123,7 +125,7 @@ def test_being_passed_through_gives_no_rights_and_reveals_nothing(company, ada):
     hub = System.objects.get(slug="hub")
     _, secret = tokens.issue_service(name="hub", system=hub, environment=company.production, by=ada)
     assert Client().get("/api/v1/settings", headers={"Authorization": f"Bearer {secret}"}).json()["integrations"] == {}
-    parties = Integration.objects.get(slug="orders").in_force.indexed_parties
+    parties = Integration.objects.get(slug="orders").revisions.get().indexed_parties
     assert set(parties.values_list("team_slug", flat=True)) == {"alpha-team", "beta-team"}
     Person.objects.filter(username="delta-lead").update(is_external=True)
     lead = Person.objects.get(username="delta-lead")

@@ -8,6 +8,7 @@ import pytest
 
 from console.document.editing.clipboard import split_cells
 from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord
 from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.layouts import parse_layout
 from registry.services.authoring import revisions
@@ -50,6 +51,10 @@ def write_sheet(columns, rng):
     return sheet.getvalue(), separator
 
 
+def read_sheet(sheet, separator):
+    return parse_layout(split_cells(sheet, separator))
+
+
 def paste(person, sheet, cell=""):
     block = OpenBlock(person, f"contracts[{SLUG}-files].definition")
     return block.save(act=f"paste:contracts.0.definition.columns{cell}", pasted=sheet)
@@ -65,13 +70,13 @@ def test_every_spelling_of_a_sheet_gives_its_layout():
         rng = random.Random(seed)
         columns = generate_layout(rng)
         sheet, separator = write_sheet(columns, rng)
-        assert parse_layout(split_cells(sheet, separator)).fields == columns, sheet
+        assert read_sheet(sheet, separator).fields == columns, sheet
 
 
 def test_what_has_no_field_is_kept_or_named():
     sheet = "Bank format\nField;Position;;Size;Usage;Value\n;From;To\nKind;1;2;2;C;01\n"
     sheet += "See page 4\nText;3;1,002;1.000;M\nTotal;;;1002"
-    layout = parse_layout(split_cells(sheet, ";"))
+    layout = read_sheet(sheet, ";")
     assert layout.fields == [
         {"name": "Kind", "start": 1, "length": 2, "required": None, "description": "Usage: C; Value: 01"},
         {"name": "Text", "start": 3, "length": 1000, "required": True},
@@ -91,7 +96,7 @@ def test_what_has_no_field_is_kept_or_named():
 )
 def test_an_unclear_sheet_is_refused_with_its_cause(rows, cause):
     with pytest.raises(UnreadableText, match=cause):
-        parse_layout(split_cells(f"Name;Position;Length\n{rows}", ";"))
+        read_sheet(f"Name;Position;Length\n{rows}", ";")
 
 
 @pytest.mark.slow
@@ -148,13 +153,13 @@ def test_a_deadline_has_one_stored_spelling(typed):
     ("typed", "cause"), [("04:00", "no time zone"), ("4:00 EST", "place's name"), ("25:00 UTC", "not a time of day")]
 )
 def test_an_unclear_deadline_is_refused(typed, cause):
-    with pytest.raises(documents.InvalidRecord, match=cause):
+    with pytest.raises(InvalidRecord, match=cause):
         documents.parse({"contracts": [{"definition": {"deadline": typed}}]})
 
 
 def test_a_title_names_the_record_type_of_a_few_later_fields():
     sheet = "Detail\nName;Position;Contents\nKind;1-2;'6'\nDetail, continued\nSum;3-94;N\nFile Control (9)\nRun;56-61;N"
-    fields = parse_layout(split_cells(sheet, ";")).fields
+    fields = read_sheet(sheet, ";").fields
     assert [(field["record_type"], field["type"]) for field in fields] == [
         ("Detail", "'6'"),
         ("Detail", "N"),

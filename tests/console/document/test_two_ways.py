@@ -36,7 +36,9 @@ def test_an_upload_and_a_download_are_opposite_but_two_uploads_are_not():
 def test_opposite_contracts_of_another_type_are_offered_the_right_one():
     document = build_document(build_contract("other", "lab", "analyzer"), build_contract("other", "analyzer", "lab"))
     repairs = {
-        finding.repair.values for finding in check(documents.parse(document)) if finding.code == "contract-role-differs"
+        finding.repair and finding.repair.values
+        for finding in check(documents.parse(document))
+        if finding.code == "contract-role-differs"
     }
     assert repairs == {(("overview.type", "bidirectional"),)}
 

@@ -71,7 +71,7 @@ def read_with_old_layout(old_fields, new_fields, rng):
 
 
 def test_the_verdict_is_what_happens_to_a_reader():
-    outcomes = Counter()
+    outcomes: Counter[tuple[str, str]] = Counter()
     for seed in range(400):
         rng = random.Random(seed)
         columns = generate_layout(rng)

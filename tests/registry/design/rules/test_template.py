@@ -16,7 +16,7 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.policy import Retry
 from registry.design.rules import Catalog, check, merge_equal_findings
 from registry.design.rules.completeness import CRITICALITIES
-from registry.design.skeletons import TEMPLATES, Template
+from registry.design.skeletons import TEMPLATES, ContractDetails, Template
 from registry.design.writing.deriving import _follow_delays
 from registry.formats import exporters
 from registry.formats.dialects import DIALECTS
@@ -187,7 +187,9 @@ def test_many_equal_findings_are_one() -> None:
 
 @pytest.mark.parametrize("template", TEMPLATES, ids=lambda template: template.name)
 def test_new_record_only_has_findings_about_its_blanks(template: Template) -> None:
-    record = documents.parse(template.build_document("returns-to-refunds", parties=FILLED["parties"]))
+    record = documents.parse(
+        template.build_document("returns-to-refunds", parties=FILLED["parties"], details=ContractDetails("consumer"))
+    )
     codes = {finding.code for finding in check(record, LIGHT) if not finding.is_checklist}
     assert codes - {"topics-missing"} == {"criticality-missing"}
 
