@@ -100,6 +100,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     contract = form.contract
     environment = form.cleaned_data["environment"] if secret else form.initial["environment"]
     context |= {"contract": contract, "subscription": form.subscription, "environment": environment}
+    context["has_files"] = any(own.protocol == "file" for own in record.contracts)
     if environment:
         context["served_contracts"] = [own.name for own in record.contracts]
         context |= _load_reports(integration, record, environment, contract)

@@ -12,6 +12,7 @@ class Subscription:
     system: str | None = None
     topics: list[str] = field(default_factory=list)
     is_ordered: bool = False
+    topics_without_retries: list[str] = field(default_factory=list)
 
 
 def list_subscriptions(record: DesignRecord) -> list[Subscription]:
@@ -26,5 +27,7 @@ def list_subscriptions(record: DesignRecord) -> list[Subscription]:
             system = min(readers, key=lambda reader: reader not in group, default=None)
             subscription = by_group.setdefault(group, Subscription(group, system))
             subscription.topics.append(topic.name)
+            if topic.retry.max_retries is None:
+                subscription.topics_without_retries.append(topic.name)
             subscription.is_ordered |= topic.name in ordered_topics
     return list(by_group.values())

@@ -173,6 +173,7 @@ document:
       producer: order-service
       consumer_groups: [warehouse-control.picking]
       dead_letter: warehouse.orders.dead
+      retry: {max_retries: 5, strategy: exponential, base_delay_ms: 1000, multiplier: '3', max_delay_ms: 60000, jitter: full}
     - name: warehouse.orders.dead
       kind: queue
       broker: rabbit-main

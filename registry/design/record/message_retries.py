@@ -1,6 +1,7 @@
 """What the retries of a topic's messages mean for the rest of the record."""
 
 from . import DesignRecord
+from .contracts import Contract
 from .durations import format_ms
 from .topics import MessageRetry, Topic
 
@@ -29,6 +30,20 @@ def find_readers(record: DesignRecord, topic: Topic) -> set[str]:
     if not readers and topic.producer in systems:
         readers = systems - {topic.producer}
     return readers or {party.system for party in record.parties if party.system and party.role == "consumer"}
+
+
+def find_contract_with_retries(record: DesignRecord, topic: Topic) -> Contract | None:
+    """Return a reader's AMQP contract whose retries look like those of the messages, while the topic has none."""
+    if topic.retry.max_retries is not None or holds_dead_letters(record, topic):
+        return None
+    for contract in record.contracts:
+        if (
+            contract.protocol == "amqp"
+            and contract.policy.retry.max_retries
+            and contract.consumer in find_readers(record, topic)
+        ):
+            return contract
+    return None
 
 
 def describe_order(record: DesignRecord, topic: Topic) -> str:

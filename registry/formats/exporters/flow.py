@@ -255,6 +255,10 @@ class _FlowBuilder:
         contract = next(
             (candidate for candidate in self.record.contracts if amqp_topics.get(candidate.name) is topic), None
         )
+        if contract and topic.retry.max_retries is not None:
+            # The box before the reader shows what happens to a message.
+            policy = contract.policy.model_copy(update={"retry": Retry().model_copy(update=dict(topic.retry))})
+            contract = contract.model_copy(update={"policy": policy})
         links = [*self.build_reader_links(topic, events, contract), *self.build_writer_links(topic, events, contract)]
         parts = f"{topic.partitions} partitions" if (topic.partitions or 0) > 1 else ""
         retention = f"kept {format_duration(topic.retention)}" if topic.retention else ""

@@ -5,6 +5,7 @@ from datetime import timedelta
 from random import Random
 
 import pytest
+from django.urls import reverse
 from django.utils import timezone
 
 from registry.models import Integration, MessageHour, Release
@@ -117,3 +118,18 @@ def test_only_an_older_sdk_of_the_reader_is_said_to_ignore_the_retries(send, rel
     assert board.count_ignoring_instances(release.integration, release) == [(["the retries of messages"], 1)]
     assert "the retries of messages" in text(sign_in(ann).get(f"/integrations/{SLUG}/live/?environment=production"))
     assert find_promise(release, "settings") == ("fails", "An older SDK ignores the retries of messages")
+
+
+def test_the_retries_of_an_amqp_contract_do_not_pass_for_those_of_its_messages(send, ann, sign):
+    def serve(retry):
+        document = build_consumer_document(retry)
+        document["contracts"][0]["protocol"] = "amqp"
+        approve(document, ann, sign)
+        return text(sign_in(ann).get(reverse("connect", args=[SLUG])))
+
+    send(NAMES | {"processed": 1})
+    assert f"states no retries for {TOPIC}" in serve({})
+    release = Release.objects.filter(environment__slug="production").in_force().get()
+    assert find_promise(release, "settings") == ("fails", "Consumers don't apply a contract's retries to messages")
+    assert "states no retries" not in serve({"max_retries": 14})
+    assert "14 retries" in sign_in(ann).get(f"/integrations/{SLUG}/").context["topology"]

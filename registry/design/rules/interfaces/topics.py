@@ -8,13 +8,14 @@ from ...record.base import Part, format_duration, to_seconds
 from ...record.consistency import Consistency
 from ...record.deduplication import Deduplication
 from ...record.derived_values import derive_key, is_global
+from ...record.documents import dump
 from ...record.durations import format_ms, format_seconds
 from ...record.events import Event
 from ...record.findings import Repair, Severity
-from ...record.message_retries import sum_delays_ms
+from ...record.message_retries import find_contract_with_retries, sum_delays_ms
 from ...record.ordering import Ordering
 from ...record.saga import Saga
-from ...record.topics import Topic
+from ...record.topics import MessageRetry, Topic
 from ...record.topology import Topology
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
@@ -326,6 +327,21 @@ def check_deduplication_below_retries(scope: Scope[Deduplication]) -> RuleResult
                 f"Use {format_seconds(-(-min(limits_ms) // 1_000))} or more.",
             )
             return
+
+
+@rule("message-retries-in-contract", Severity.HINT, "Retries that no consumer applies", on=Topic)
+def check_retries_in_contract(scope: Scope[Topic]) -> RuleResults:
+    """An SDK's consumer follows the retries of the topic. Those of an AMQP contract only apply to code that reads them.
+
+    Example: 5 retries in the contract, and none for its queue. Better: 5 retries for the queue.
+
+    State the retries for the topic.
+    """
+    if contract := find_contract_with_retries(scope.record, scope.part):
+        stated = dump(contract.policy.retry)
+        values = tuple((f"retry.{name}", stated[name]) for name in MessageRetry.model_fields if name in stated)
+        message = f"An SDK's consumer doesn't apply the retries of the contract {contract.name}."
+        yield "name", message, "State retries for the topic.", Repair("Copy them to the topic", values)
 
 
 @rule("message-retries-outlast-window", Severity.HINT, "Retries outlast the deduplication window", on=Topic)

@@ -8,7 +8,7 @@ from registry.delivery.uptake import GRACE_PERIOD
 from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
-from registry.design.record.message_retries import list_retried_topics
+from registry.design.record.message_retries import find_contract_with_retries, list_retried_topics
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
@@ -33,6 +33,8 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         wrong += counts.get("behind", 0)
     instances = format_count(running, "instance")
     drift = next((difference for difference in evidence.differences if difference.kind in ("timeout", "load")), None)
+    consumed_names = {consumption.topic for consumption in evidence.consumption}
+    consumed_topics = [topic for topic in record.topics if topic.name in consumed_names]
     if release.override_id:
         step = Step("See the override", details.path)
         yield promise(State.FAILS, "An override replaces signed values", step, "Release", release.released_at)
@@ -40,6 +42,9 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
     elif evidence.ignored_settings:
         yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(evidence.ignored_settings))}")
+    elif any(find_contract_with_retries(record, topic) for topic in consumed_topics):
+        step = Step("State them for the topic", evidence.build_path("design"))
+        yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)
     elif drift:
         step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")
         yield promise(State.FAILS, f"{drift.title}: {drift.observed}", step, "Telemetry", drift.started_at)
@@ -50,7 +55,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.NOT_KNOWN, "No instance reports any more")
     elif counts.get("on", 0) < running:
         yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}")
-    elif uncounted := retried_topics - {consumption.topic for consumption in evidence.consumption}:
+    elif uncounted := retried_topics - consumed_names:
         yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""

@@ -2491,4 +2491,15 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             )
         ],
     ),
+    (
+        {"contracts.0.protocol": "amqp"},
+        [
+            (
+                "message-retries-in-contract",
+                "topics[payments.events].name",
+                "An SDK's consumer doesn't apply the retries of the contract payments-api.",
+                "State retries for the topic.",
+            )
+        ],
+    ),
 ]

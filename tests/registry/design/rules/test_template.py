@@ -191,7 +191,8 @@ def test_new_record_only_has_findings_about_its_blanks(template: Template) -> No
         template.build_document("returns-to-refunds", parties=FILLED["parties"], details=ContractDetails("consumer"))
     )
     codes = {finding.code for finding in check(record, LIGHT) if not finding.is_checklist}
-    assert codes - {"topics-missing"} == {"criticality-missing"}
+    notices = {"protocol-unchecked"} if "other" in template.protocols else set()
+    assert codes - {"topics-missing"} == {"criticality-missing", *notices}
 
 
 @pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
