@@ -136,6 +136,9 @@ def _load_reports(
     reports = InstanceReport.objects.filter(
         integration=integration, environment=environment, reported_at__gte=timezone.now() - SILENT_AFTER
     )
+    if contract.consumer and not contract.name:
+        # Other systems read the same topics, in groups of their own.
+        reports = reports.filter(instance__system__slug=contract.consumer)
     last_report = reports.select_related("instance").order_by("-instance__started_at").first()
     everywhere = load_traffic(integration, record).list_environments(contract.name)
     counted = next((own for own in everywhere if own.environment == environment.slug and not own.is_telemetry), None)

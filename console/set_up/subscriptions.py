@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import find_readers, holds_dead_letters
+from registry.design.record.topics import Topic
 
 
 @dataclass(slots=True)
@@ -12,6 +13,7 @@ class Subscription:
     system: str | None = None
     topics: list[str] = field(default_factory=list)
     is_ordered: bool = False
+    retried_topics: list[Topic] = field(default_factory=list)
     topics_without_retries: list[str] = field(default_factory=list)
 
 
@@ -29,5 +31,7 @@ def list_subscriptions(record: DesignRecord) -> list[Subscription]:
             subscription.topics.append(topic.name)
             if topic.retry.max_retries is None:
                 subscription.topics_without_retries.append(topic.name)
+            else:
+                subscription.retried_topics.append(topic)
             subscription.is_ordered |= topic.name in ordered_topics
     return list(by_group.values())

@@ -172,6 +172,7 @@ document:
       producer: van-tracker
       consumer_groups: [customer-app.map, notification-service.arrivals]
       dead_letter: vans.positions.dead
+      retry: {max_retries: 3, strategy: exponential, base_delay_ms: 500, multiplier: '2', max_delay_ms: 10000, jitter: full}
     - name: vans.positions.dead
       kind: topic
       broker: kafka-main

@@ -131,5 +131,5 @@ def test_the_retries_of_an_amqp_contract_do_not_pass_for_those_of_its_messages(s
     assert f"states no retries for {TOPIC}" in serve({})
     release = Release.objects.filter(environment__slug="production").in_force().get()
     assert find_promise(release, "settings") == ("fails", "Consumers don't apply a contract's retries to messages")
-    assert "states no retries" not in serve({"max_retries": 14})
+    assert "gets 14 retries" in serve({"max_retries": 14})
     assert "14 retries" in sign_in(ann).get(f"/integrations/{SLUG}/").context["topology"]

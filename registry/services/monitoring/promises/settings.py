@@ -34,7 +34,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     instances = format_count(running, "instance")
     drift = next((difference for difference in evidence.differences if difference.kind in ("timeout", "load")), None)
     consumed_names = {consumption.topic for consumption in evidence.consumption}
-    consumed_topics = [topic for topic in record.topics if topic.name in consumed_names]
+    doubtful_topics = {topic.name or "" for topic in record.topics if find_contract_with_retries(record, topic)}
     if release.override_id:
         step = Step("See the override", details.path)
         yield promise(State.FAILS, "An override replaces signed values", step, "Release", release.released_at)
@@ -42,7 +42,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
     elif evidence.ignored_settings:
         yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(evidence.ignored_settings))}")
-    elif any(find_contract_with_retries(record, topic) for topic in consumed_topics):
+    elif doubtful_topics & consumed_names:
         step = Step("State them for the topic", evidence.build_path("design"))
         yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)
     elif drift:
@@ -55,7 +55,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.NOT_KNOWN, "No instance reports any more")
     elif counts.get("on", 0) < running:
         yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}")
-    elif uncounted := retried_topics - consumed_names:
+    elif uncounted := (retried_topics | doubtful_topics) - consumed_names:
         yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
