@@ -39,7 +39,7 @@ from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestinat
 from .live.instances import Instance, InstanceReport, SharedLimit
 from .live.overrides import Override
 from .live.promotions import PendingPromotion
-from .live.releases import Release, ReleaseCounter
+from .live.releases import Release, ReleaseCounter, ReleasedVersion
 from .live.rollouts import Rollout
 from .live.schedules import ScheduledRelease
 from .live_periods import LivePeriod

@@ -19,6 +19,7 @@ RESTRICTED_RIGHTS: dict[str, tuple[str, ...]] = {
     "registry_attachedfile": ("SELECT", "INSERT"),
     "registry_release": ("SELECT", "INSERT"),
     "registry_liveperiod": ("SELECT",),
+    "registry_releasedversion": ("SELECT",),
     "registry_override": ("SELECT", "INSERT", "UPDATE"),
     "registry_rollout": ("SELECT", "INSERT", "UPDATE"),
     "registry_scheduledrelease": ("SELECT", "INSERT", "UPDATE"),

@@ -134,6 +134,21 @@ class Release(models.Model):
         return any(policy.get("retry", {}).get("max_retries") for policy in policies)
 
 
+class ReleasedVersion(models.Model):
+    """What became of a version in an environment. Only a trigger on releases writes this table."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="+")
+    environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="+")
+    revision = models.ForeignKey(Revision, on_delete=models.PROTECT, related_name="+", db_index=False)
+    last_number = models.PositiveBigIntegerField()
+    """The last release that served it, or 0 if only a rollout had it."""
+    withdrawal_number = models.PositiveBigIntegerField()
+    """The last release in which an older version replaced it, or 0."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("revision", "environment"), name="released_version_once"),)
+
+
 class ReleaseCounter(models.Model):
     """The last release number of an environment. The row is locked while releasing, so that numbers are committed in
     order.

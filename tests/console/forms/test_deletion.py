@@ -33,8 +33,9 @@ UNLISTED = {
 }
 STAYING = {
     "only approved versions have it": "Integration.in_force Revision.based_on Release.revision Rollout.revision "
-    "ScheduledRelease.revision LivePeriod.revision LivePeriod.integration",
-    "its releases block": "LivePeriod.environment",
+    "ScheduledRelease.revision LivePeriod.revision "
+    "ReleasedVersion.revision LivePeriod.integration ReleasedVersion.integration",
+    "its releases block": "LivePeriod.environment ReleasedVersion.environment",
     "only the reference is cleared": "IndexedParty.system Integration.current",
 }
 BY_NAME = {
