@@ -167,8 +167,15 @@ def may_release(person: Person) -> bool:
     return has_permission(person, "approve_revision")
 
 
+def may_release_integration(person: Person, integration: Integration) -> bool:
+    """A request only finds what its user sees. Work that runs later has to ask."""
+    return may_release(person) and may_act_on(person, integration)
+
+
 def may_cancel_schedule(person: Person, schedule: ScheduledRelease) -> bool:
-    return may_release(person) or (may_manage_people(person) and not may_release(schedule.scheduled_by))
+    return may_release(person) or (
+        may_manage_people(person) and not may_release_integration(schedule.scheduled_by, schedule.integration)
+    )
 
 
 def may_override(person: Person) -> bool:

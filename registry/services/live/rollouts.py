@@ -134,7 +134,7 @@ def _find_objection(rollout: Rollout, now: datetime) -> str:
         obstacles.require_not_retired(rollout.integration)
     except DomainError as error:
         return error.message
-    if not permissions.may_release(rollout.started_by):
+    if not permissions.may_release_integration(rollout.started_by, rollout.integration):
         return f"{rollout.started_by.name} can no longer publish releases."
     reports = _select_recent_reports(rollout.integration_id, rollout.environment_id, now)
     if refusing := reports.filter(refused_number=rollout.release.number).first():
