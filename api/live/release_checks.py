@@ -101,10 +101,11 @@ class CanRelease(Endpoint):
         checks = release_checks.check_plan(
             plan, is_strict=params["strict"] == "true", requires_results=params["require_results"] == "true"
         )
-        plan_warnings = [str(note) for note in list_notes(plan) if note.is_warning]
+        warnings = release_checks.list_release_warnings(revision, target_environment)
+        warnings += [str(note) for note in list_notes(plan) if note.is_warning and str(note) not in warnings]
         return ReleaseChecks(
             can_release=release_checks.is_possible(checks),
-            warnings=release_checks.list_release_warnings(revision, target_environment) + plan_warnings,
+            warnings=warnings,
             version=revision.version,
             environment=target_environment.slug,
             checks=[ReleaseCheck(**asdict(check)) for check in checks],

@@ -19,6 +19,7 @@ from registry.models import Integration
 from registry.models.authoring.integration_columns import select_party_systems
 from registry.models.live_periods import is_live, select_environment_names
 from registry.services.authoring import lifecycle, review_dates
+from registry.services.live.release_checks import describe_retirement_endings
 from registry.support.errors import Invalid
 
 
@@ -145,6 +146,7 @@ def _render_page(
         "act": action,
         "live_versions": _select_live_versions(integration),
         "uses": lifecycle.list_uses(integration),
+        "endings": describe_retirement_endings(integration) if action == "retire" else [],
         "is_requested": action == "retire" and integration.retirement_requested_at is not None,
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,

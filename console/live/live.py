@@ -25,11 +25,15 @@ from registry.models.monitoring import days, minutes
 from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.live.plans.loading import load_state, make_plans
+from registry.services.live.plans.notes import Note, describe_later_ending, describe_remnant
 from registry.services.live.plans.obstacles import find_schedule_obstacle
+from registry.services.live.plans.planning import plan_waiting_schedule
+from registry.services.live.plans.remnants import iter_remnants, list_standing_remnants
 from registry.services.live.plans.risks import list_standing_rollbacks
 from registry.services.live.plans.state import (
     Action,
     EnvironmentState,
+    State,
     Step,
 )
 from registry.services.monitoring import effects
@@ -73,7 +77,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
         **(_build_settings_context(release) if release else {}),
     }
-    is_behind = release and release.revision_id != integration.in_force_id
+    is_behind = any(status.release and status.release.revision_id != integration.in_force_id for status in served)
     if selected and (context["may_override"] or selected.override or selected.scheduled or is_behind):
         context |= _build_plan_context(integration, selected.environment)
     return render(request, "console/live/live.html", context)
@@ -83,12 +87,31 @@ def _build_plan_context(integration: Integration, environment: Environment) -> d
     state = load_state(integration)
     steps = (build_override_step(environment), Step(action=Action.END_OVERRIDE, environment=environment))
     override_plan, end_plan = make_plans([(state, step) for step in steps])
+    schedule = end_plan.before.schedule
     return {
         "override_plan": override_plan,
         "end_plan": end_plan,
         "schedule_obstacle": find_schedule_obstacle(end_plan.state, environment),
         "sections_to_restore": _list_sections_to_restore(integration, end_plan.before),
+        "schedule_effects": [
+            describe_later_ending(schedule, ending) for ending in plan_waiting_schedule(state, environment) if schedule
+        ],
+        "remnants": _describe_remnants(state, end_plan.before),
     }
+
+
+def _describe_remnants(state: State, current: EnvironmentState) -> dict[str, list[Note]]:
+    """Return, by rollback, what this environment keeps of another's, and what production keeps of this one's."""
+    remnants = list_standing_remnants(state, current)
+    for rollback in list_standing_rollbacks(current)[-1:]:
+        for holder in state.environments.values():
+            if holder.environment.is_production:
+                remnants += iter_remnants(current, rollback, holder)
+    notes: dict[str, list[Note]] = {}
+    for remnant in remnants:
+        heading = f"{remnant.rollback.withdrawn.version} was rolled back in {remnant.origin.environment.name}."
+        notes.setdefault(heading, []).append(describe_remnant(remnant, state.integration.slug))
+    return notes
 
 
 def _build_settings_context(release: Release) -> dict[str, Any]:

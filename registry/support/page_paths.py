@@ -29,6 +29,7 @@ PATHS = {
     "report-results": "/integrations/{}/test-results/",
     "retire": "/integrations/{}/retire/",
     "review": "/integrations/{}/review/",
+    "roll-back": "/integrations/{}/live/roll-back/",
     "rollout": "/integrations/{}/live/rollouts/{}/",
     "source": "/dead-letters/{}/",
     "system": "/systems/{}/",

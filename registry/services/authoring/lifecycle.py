@@ -185,7 +185,7 @@ def _lock_with_request(integration: Integration) -> Integration:
 def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str | bool) -> None:
     _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
     review_dates.update_due_date(integration)
-    schedules.refuse_impossible(integration)
+    schedules.refuse_after_retirement(integration)
     integration_notices.notify_state_changed(integration, "retired", reason, by=by)
     checked_versions.end_outages(integration)
 

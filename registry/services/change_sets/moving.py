@@ -38,9 +38,13 @@ class Move:
         without_set = self.served if self.plan.step.action == Action.PROMOTE else self.source
         return without_set is not None and without_set.revision_id != self.entry.review.revision.based_on_id
 
+    @property
+    def has_side_effects(self) -> bool:
+        """In the console, such a record has to be chosen on purpose."""
+        return any(note.next_step is None for note in self.notes)
+
     @cached_property
     def notes(self) -> list[Note]:
-        """What else happens. In the console, such a record has to be chosen on purpose."""
         notes = list_notes(self.plan)
         if self.has_other_changes:
             notes.append(Note(OTHER_CHANGES, is_warning=True))

@@ -9,7 +9,6 @@ from django.db.models import Q, QuerySet, Sum
 from django.utils import timezone
 
 from registry.design.quantities.plurals import join_words
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
@@ -32,8 +31,10 @@ from registry.models.monitoring.observations import DETOUR
 from registry.services import alerting_tokens
 from registry.services.live import board, pact_status, releases, standing_results
 from registry.services.live.plans import notes, obstacles, risks
-from registry.services.live.plans.loading import load_plan
+from registry.services.live.plans.loading import load_plan, load_state
 from registry.services.live.plans.plan import Plan, build_overlay
+from registry.services.live.plans.planning import plan_retirement
+from registry.services.live.plans.risks import list_missing_urls
 from registry.services.live.plans.state import Action, Step
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
@@ -119,12 +120,7 @@ def check_retirement(integration: Integration) -> list[Check]:
 
 def list_release_warnings(revision: Revision, environment: Environment) -> list[str]:
     """Return what to know before a release, although it fails no check."""
-    warnings = []
-    for contract in revision.record.contracts:
-        needs_url = contract.protocol in CALL_PROTOCOLS or contract.base_urls
-        if needs_url and not contract.find_endpoint(environment.slug):
-            warnings.append(f"{contract.name} has no URL for {environment.name}, so its settings have no endpoint.")
-    return warnings
+    return [notes.describe_missing_url(name, environment) for name in list_missing_urls(revision, environment)]
 
 
 def list_retirement_warnings(integration: Integration) -> list[str]:
@@ -133,7 +129,12 @@ def list_retirement_warnings(integration: Integration) -> list[str]:
     rows = consumers.order_by("revision_id", "id").values_list(
         "revision__major", "revision__minor", "system_slug", "live_in"
     )
-    return [f"{major}.{minor} is live for {system} in {', '.join(names)}." for major, minor, system, names in rows]
+    warnings = [f"{major}.{minor} is live for {system} in {', '.join(names)}." for major, minor, system, names in rows]
+    return warnings + describe_retirement_endings(integration)
+
+
+def describe_retirement_endings(integration: Integration) -> list[str]:
+    return [notes.describe_ending(ending).headline for ending in plan_retirement(load_state(integration))]
 
 
 def _check_requirement(name: str, require: Callable[[], None], success_text: str) -> Check:

@@ -8,10 +8,11 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.models import Environment, Integration, Person, Revision, ScheduledRelease
 from registry.services import locks
-from registry.services.live.plans import endings, obstacles
+from registry.services.live.plans import endings
 from registry.services.live.plans.applying import apply_plans, require_applicable
 from registry.services.live.plans.loading import load_plan, load_state
 from registry.services.live.plans.plan import Ending
+from registry.services.live.plans.planning import plan_retirement
 from registry.services.live.plans.state import Action, Step
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict
@@ -46,6 +47,9 @@ def schedule(
     scheduled.scheduled_by = by
     scheduled.save()
     endings.record_schedule_event("release.scheduled", scheduled, by=by)
+    for ending in plan.later_endings:
+        if ending.owner != by:
+            endings.warn_owner(ending, scheduled)
     return scheduled
 
 
@@ -71,13 +75,11 @@ def release_due(*, at: datetime | None = None) -> int:
     return sum(_release_if_waiting(scheduled, now) for scheduled in due)
 
 
-def refuse_impossible(integration: Integration) -> None:
-    """Refuse the schedules that can never run. The caller holds the lock on the integration."""
-    state = load_state(integration)
-    for current in state.environments.values():
-        obstacle = obstacles.find_schedule_obstacle(state, current.environment)
-        if current.schedule and obstacle and obstacle.is_permanent:
-            _end_as_refused(current.schedule, obstacle.reason, timezone.now())
+def refuse_after_retirement(integration: Integration) -> None:
+    """The caller holds the lock on the integration. Its rollouts are rolled back at their next check."""
+    for ending in plan_retirement(load_state(integration)):
+        if isinstance(ending.work, ScheduledRelease):
+            _end_as_refused(ending.work, ending.reason, timezone.now())
 
 
 @transaction.atomic

@@ -67,6 +67,8 @@ def apply_plans(plans: Sequence[Plan], *, by: Person) -> list[Release]:
         release = _write_release(plan, counters[plan.environment.pk], by)
         for ending in plan.endings:
             _end_work(ending, plan, release)
+        for override in plan.reverted_overrides:
+            endings.tell_owner_of_reversal(override, _describe_cause(plan, release))
         _record_event(plan, release, _finish_step(plan, release))
         if plan.step.action != Action.APPROVE and release.revision != plan.before.revision:
             PendingPromotion.objects.filter(revision=release.revision, environment=plan.environment).delete()
@@ -170,8 +172,12 @@ def _end_work(ending: Ending, plan: Plan, release: Release) -> None:
         endings.close_schedule(work, ScheduledRelease.State.CANCELLED, ending.reason, by=by, at=plan.at)
     else:
         endings.close_schedule(work, ScheduledRelease.State.REFUSED, ending.reason, by=None, at=plan.at)
-    actor = "the registry" if plan.step.is_automatic else by.name
-    endings.tell_owner(ending, f"{release.get_kind_display()} by {actor} in {plan.environment.name}.")
+    endings.tell_owner(ending, _describe_cause(plan, release))
+
+
+def _describe_cause(plan: Plan, release: Release) -> str:
+    actor = "the registry" if plan.step.is_automatic else release.released_by.name
+    return f"{release.get_kind_display()} by {actor} in {plan.environment.name}."
 
 
 def _finish_step(plan: Plan, release: Release) -> dict[str, Any]:

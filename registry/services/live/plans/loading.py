@@ -4,10 +4,10 @@ To act on a plan, hold the lock on its integration while it is loaded.
 """
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime
-from typing import Any, NamedTuple, TypeVar
+from typing import TypeVar
 
 from django.db.models import Exists, QuerySet
 from django.utils import timezone
@@ -19,66 +19,18 @@ from registry.models import (
     InstanceReport,
     Integration,
     Override,
-    Release,
     Revision,
     Rollout,
     ScheduledRelease,
 )
 from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
 from registry.services.live.plans import risks
+from registry.services.live.plans.histories import Key, load_histories
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.planning import plan_release
-from registry.services.live.plans.state import Caller, EnvironmentState, Rollback, State, Step
+from registry.services.live.plans.state import ABSORBED, Caller, EnvironmentState, State, Step
 
-Key = tuple[int, int]
-"""The keys of an integration and an environment."""
 Work = TypeVar("Work", Override, Rollout, ScheduledRelease)
-
-
-class _Row(NamedTuple):
-    """The columns of a release."""
-
-    number: int
-    kind: str
-    released_at: datetime
-    reason: str
-    override: int | None
-    override_patch: Any
-    revision: int
-    revision__number: int
-    rollout: int | None
-    rollout__revision: int
-    rollout__revision__number: int
-
-
-@dataclass(slots=True)
-class _History:
-    """What the releases of one environment add up to."""
-
-    last: _Row
-    ever_served: set[int] = field(default_factory=set)
-    withdrawals: dict[int, _Row] = field(default_factory=dict)
-    """For each version that an older one replaced, the release that did so."""
-    reinstated: set[int] = field(default_factory=set)
-
-    def add(self, row: _Row) -> None:
-        replaced = {self.last.revision: self.last.revision__number}
-        if self.last.rollout and row.kind == Release.Kind.ROLLED_BACK:
-            replaced[self.last.rollout__revision] = self.last.rollout__revision__number
-        for key, number in replaced.items():
-            if number > row.revision__number:
-                self.withdrawals[key] = row
-                self.reinstated.discard(key)
-        self.ever_served.add(row.revision)
-        self.reinstated.add(row.revision)
-        self.last = row
-
-    def list_rollbacks(self, revisions: Mapping[int, Revision]) -> tuple[Rollback, ...]:
-        return tuple(
-            Rollback(revisions[key], row.released_at, row.reason)
-            for key, row in sorted(self.withdrawals.items())
-            if key not in self.reinstated or revisions[key].number > self.last.revision__number
-        )
 
 
 def load_plan(integration: Integration, step: Step, at: datetime | None = None) -> Plan:
@@ -90,10 +42,17 @@ def make_plans(steps: Sequence[tuple[State, Step]], at: datetime | None = None) 
     now = at or timezone.now()
     keys = {(state.integration.pk, step.environment.pk) for state, step in steps if _needs_callers(state, step)}
     callers = _load_callers(keys, now) if keys else {}
+    absorbed = _load_absorbed(
+        {(state.integration.pk, step.environment.pk) for state, step in steps if _goes_back(state, step)}
+    )
     plans = []
     for state, step in steps:
-        own_callers = tuple(callers.get((state.integration.pk, step.environment.pk), ()))
-        current = replace(state.environments[step.environment.pk], callers=own_callers)
+        key = state.integration.pk, step.environment.pk
+        current = replace(
+            state.environments[step.environment.pk],
+            callers=tuple(callers.get(key, ())),
+            absorbed_overrides=tuple(absorbed[key]),
+        )
         plans.append(plan_release(state.with_environment(current), step, now))
     return plans
 
@@ -107,7 +66,7 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
     environments = {environment.pk: environment for environment in rows}
     follows_0_4 = any(vars(environment)["follows_0_4"] for environment in environments.values())
     approved = {integration.pk: integration for integration in integrations if integration.in_force_id}
-    histories = _load_histories(list(approved))
+    histories = load_histories(list(approved))
     in_force = [history.last for history in histories.values()]
     override_keys = [row.override for row in in_force if row.override]
     rollout_keys = [row.rollout for row in in_force if row.rollout]
@@ -124,7 +83,8 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
     under_way: list[Override | Rollout | ScheduledRelease] = [*overrides.values(), *pending]
     for row in under_way:
         row.integration, row.environment = approved[row.integration_id], environments[row.environment_id]
-    releasers = set(filter(permissions.may_release, {schedule.scheduled_by for schedule in schedules.values()}))
+    # One object for each person, which remembers their permissions.
+    people = {schedule.scheduled_by_id: schedule.scheduled_by for schedule in schedules.values()}
 
     def build(key: Key) -> EnvironmentState:
         history, override, schedule = histories.get(key), overrides.get(key), schedules.get(key)
@@ -133,7 +93,8 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
             override=override,
             rollout=rollouts.get(key),
             schedule=schedule,
-            may_scheduler_release=schedule is None or schedule.scheduled_by in releasers,
+            may_scheduler_release=schedule is None
+            or permissions.may_release_integration(people[schedule.scheduled_by_id], schedule.integration),
         )
         if history is None:
             return current
@@ -142,24 +103,33 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
             release_number=history.last.number,
             revision=revisions[history.last.revision],
             patch=(history.last.override_patch or override.patch) if override else None,
-            ever_served=frozenset(history.ever_served),
+            ever_served=history.ever_served,
             rollbacks=history.list_rollbacks(revisions),
         )
 
     return [State(owner, {key: build((owner.pk, key)) for key in environments}, follows_0_4) for owner in integrations]
 
 
-def _load_histories(integration_keys: list[int]) -> dict[Key, _History]:
-    releases = Release.objects.filter(integration__in=integration_keys).order_by("number")
-    histories: dict[Key, _History] = {}
-    for integration, environment, *columns in releases.values_list("integration", "environment", *_Row._fields):
-        row = _Row(*columns)
-        histories.setdefault((integration, environment), _History(row)).add(row)
-    return histories
-
-
 def _index(rows: QuerySet[Work], owner: str) -> dict[Key, Work]:
     return {(row.integration_id, row.environment_id): row for row in rows.select_related(owner)}
+
+
+def _goes_back(state: State, step: Step) -> bool:
+    served, revision = state.environments[step.environment.pk].revision, step.find_revision(state)
+    return bool(served and revision and revision.number < served.number)
+
+
+def _load_absorbed(keys: set[Key]) -> dict[Key, list[Override]]:
+    rows = Override.objects.filter(
+        integration__in={integration for integration, _ in keys},
+        environment__in={environment for _, environment in keys},
+        ended_by=None,
+        end_note__startswith=ABSORBED,
+    )
+    overrides = defaultdict(list)
+    for override in rows.select_related("begun_by") if keys else ():
+        overrides[override.integration_id, override.environment_id].append(override)
+    return overrides
 
 
 def _needs_callers(state: State, step: Step) -> bool:

@@ -3,16 +3,20 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from registry.delivery.differences import SettingChange
 from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
-from registry.models import Override
+from registry.models import Environment, Override, ScheduledRelease
 from registry.services.live.plans import risks
 from registry.services.live.plans.plan import Ending, Plan
+from registry.services.live.plans.remnants import Remnant
 from registry.services.live.plans.state import Action
 from registry.support.errors import Invalid
+from registry.support.page_paths import build_path
 
 MAX_NAMES = 10
+REMNANT_VERBS = {"served": "serves", "rollout": "rolls out", "schedule": "has a schedule for"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +24,8 @@ class Note:
     headline: str
     detail: str = ""
     is_warning: bool = False
+    next_step: tuple[str, str] | None = None
+    """The label and the path of a page, if the note is about something that this step leaves as it is."""
 
     def __str__(self) -> str:
         return f"{self.headline} {self.detail}".strip()
@@ -28,10 +34,14 @@ class Note:
 def list_notes(plan: Plan) -> list[Note]:
     """Return what the step does besides changing values, the warnings first."""
     notes = [*describe_losses(plan), *describe_undone_rollbacks(plan), *map(describe_ending, plan.iter_endings())]
-    for ending in plan.when_due.iter_endings() if plan.when_due else ():
+    for ending in plan.when_due.iter_endings() if plan.when_due and not plan.step.due_at else ():
         notes.append(Note(f"If it is still running then: {describe_ending(ending).headline}", ending.reason, True))
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
+        notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
+        notes += map(describe_reverted_override, plan.reverted_overrides)
+        if plan.step.action != Action.APPROVE:
+            notes += [Note(describe_missing_url(name, plan.environment), is_warning=True) for name in plan.lost_urls]
         notes += _describe_alerts(plan.when_due or plan)
     notes.sort(key=lambda note: not note.is_warning)
     if plan.step.action == Action.APPROVE:
@@ -57,6 +67,44 @@ def describe_ending(ending: Ending) -> Note:
     if ending.kind == "rollout":
         return Note(f"{subject} ends.", ending.reason, True)
     return Note(f"{subject} will not run.", f"It ends with the reason: “{ending.reason}”", True)
+
+
+def describe_later_ending(schedule: ScheduledRelease, ending: Ending) -> Note:
+    return Note(f"{_name_schedule(schedule)} cuts the {ending.kind} short.", ending.reason, True)
+
+
+def _name_schedule(schedule: ScheduledRelease) -> str:
+    return f"The release of {schedule.revision.version} that is scheduled for {schedule.due_at:%H:%M} UTC"
+
+
+def describe_remnant(remnant: Remnant, slug: str) -> Note:
+    holder, origin, environment = remnant.holder, remnant.origin, remnant.holder.environment
+    headline = f"{environment.name} still {REMNANT_VERBS[remnant.kind]} {remnant.revision.version}."
+    query = f"?environment={environment.slug}"
+    next_step = f"Open {environment.name}", build_path("live", slug) + query
+    if remnant.kind == "rollout" and holder.rollout:
+        next_step = "Stop that rollout", build_path("rollout", slug, holder.rollout.pk)
+    elif remnant.kind == "schedule":
+        next_step = "Cancel that schedule", build_path("live", slug) + query
+    elif origin.revision and (number := holder.ever_served.get(origin.revision.pk)):
+        next_step = f"Roll {environment.name} back", f"{build_path('roll-back', slug)}{query}&to={number}"
+    return Note(headline, describe_kept_values(remnant.repeated), environment.is_production, next_step)
+
+
+def describe_kept_values(changes: list[SettingChange]) -> str:
+    texts = [f"{change.label} is {change.after_text}" for change in changes[:MAX_NAMES]]
+    if len(changes) > MAX_NAMES:
+        texts.append(f"{len(changes) - MAX_NAMES:,} more")
+    return f"It has the same values: {join_words(texts)}." if texts else ""
+
+
+def describe_reverted_override(override: Override) -> Note:
+    headline = f"This takes away the values of {override.begun_by.name}’s earlier override: “{override.reason}”"
+    return Note(headline, "That override ended when a version got its values, and it doesn't come back.", True)
+
+
+def describe_missing_url(contract: str, environment: Environment) -> str:
+    return f"{contract} has no URL for {environment.name}, so its settings have no endpoint."
 
 
 def describe_losses(plan: Plan) -> Iterator[Note]:
@@ -85,10 +133,18 @@ def describe_override_end(plan: Plan) -> str:
     override, running = plan.after.override, plan.before.override
     assert override is not None
     end = f"until {override.expires_at:%H:%M} UTC"
+    if plan.after.schedule and (plan.later_endings or _may_be_cut_short(plan)):
+        end += f", unless a scheduled release ends it at {plan.after.schedule.due_at:%H:%M}"
     if running and running.expires_at == override.expires_at:
         return f"As long as the running override, {end}"
     hours, minutes = divmod(plan.step.minutes, 60)
     return f"For {format_count(plan.step.minutes, 'minute') if minutes else format_count(hours, 'hour')}, {end}"
+
+
+def _may_be_cut_short(plan: Plan) -> bool:
+    """While its form is empty, an override has no values that could be fitted to the scheduled version."""
+    override, schedule = plan.after.override, plan.after.schedule
+    return bool(override and schedule and plan.after.patch is None and schedule.due_at < override.expires_at)
 
 
 def _name_instances(instances: list[str]) -> str:
@@ -141,7 +197,14 @@ def _describe_rollout(plan: Plan) -> Iterator[Note]:
 
 def _describe_schedule(plan: Plan) -> Iterator[Note]:
     schedule = plan.after.schedule
-    if schedule is None or plan.step.action in (Action.BEGIN_OVERRIDE, Action.END_OVERRIDE):
+    if schedule is None:
+        return
+    for ending in plan.later_endings:
+        yield describe_later_ending(schedule, ending)
+    if _may_be_cut_short(plan):
+        detail = "It ends the values that don't fit that version. An approver can cancel the schedule."
+        yield Note(f"{_name_schedule(schedule)} can cut the override short.", detail, True)
+    if plan.step.action in (Action.BEGIN_OVERRIDE, Action.END_OVERRIDE):
         return
     subject = f"{schedule.revision.version} in {plan.environment.name}"
     if plan.schedule_obstacle:

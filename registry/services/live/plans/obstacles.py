@@ -41,7 +41,11 @@ def require_possible(state: State, step: Step) -> None:
 
 def require_not_retired(integration: Integration) -> None:
     if integration.state == Integration.State.RETIRED:
-        raise Conflict(f"{integration.name} is retired, so it can't be released.")
+        raise Conflict(describe_retirement(integration))
+
+
+def describe_retirement(integration: Integration) -> str:
+    return f"{integration.name} is retired, so it can't be released."
 
 
 def require_releasable(integration: Integration, revision: Revision) -> None:
@@ -92,7 +96,8 @@ def _require_no_passing_obstacle(
     state: State, current: EnvironmentState, schedule: ScheduledRelease, *, is_due: bool
 ) -> None:
     if not current.may_scheduler_release:
-        raise Conflict(f"{schedule.scheduled_by.name} scheduled it, and is no longer an approver.")
+        scope = " of this integration" if schedule.scheduled_by.is_external else ""
+        raise Conflict(f"{schedule.scheduled_by.name} scheduled it, and is no longer an approver{scope}.")
     if is_due or not _is_scheduled_earlier(state, schedule):
         require_served_before(state, schedule.revision, current.environment)
     if current.rollout and current.rollout.revision.number > schedule.revision.number:

@@ -13,6 +13,7 @@ from registry.delivery.overrides import OverriddenRecord, apply_patch
 from registry.design.record import DesignRecord
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import Environment, Override, Person, Revision, Rollout, ScheduledRelease
+from registry.services.live.plans.remnants import Remnant
 from registry.services.live.plans.risks import UndoneRollback
 from registry.services.live.plans.state import EnvironmentState, State, Step
 from registry.support.errors import Conflict, DomainError
@@ -70,6 +71,14 @@ class Plan:
     """Why the schedule that waits afterwards can't run at the moment."""
     when_due: "Plan | None" = None
     """What a new schedule would do if it were due now."""
+    later_endings: list[Ending] = field(default_factory=list)
+    """What the schedule that waits afterwards ends before its time."""
+    remnants: list[Remnant] = field(default_factory=list)
+    """What other environments keep of the versions that this step withdraws."""
+    reverted_overrides: list[Override] = field(default_factory=list)
+    """Ended overrides whose values were part of the served version, but aren't part of this one."""
+    lost_urls: list[str] = field(default_factory=list)
+    """The contracts that stay, but no longer have a URL in the environment."""
 
     @property
     def environment(self) -> Environment:

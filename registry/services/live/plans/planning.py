@@ -9,7 +9,8 @@ from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Override, Revision, Rollout, ScheduledRelease
 from registry.services.live.plans import obstacles, risks
 from registry.services.live.plans.plan import Ending, Plan
-from registry.services.live.plans.state import Action, Rollback, State, Step
+from registry.services.live.plans.remnants import iter_remnants
+from registry.services.live.plans.state import ABSORBED, Action, Rollback, State, Step
 from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.errors import Conflict, Invalid
 
@@ -24,6 +25,7 @@ def plan_release(state: State, step: Step, now: datetime) -> Plan:
     if revision and revision != before.revision:
         plan.undone_rollbacks = risks.list_undone_rollbacks([before, *state.iter_earlier(step.environment)], revision)
         plan.lost_contracts = risks.find_lost_contracts(before, revision)
+        plan.lost_urls = risks.list_lost_urls(before, revision)
         plan.excluded_instances = risks.list_excluded_instances(before, revision)
     try:
         obstacles.require_possible(state, step)
@@ -37,7 +39,42 @@ def plan_release(state: State, step: Step, now: datetime) -> Plan:
     has_new_baseline = plan.after.revision != before.revision and risks.list_standing_rollbacks(plan.after)
     if plan.after.rollbacks != before.rollbacks or has_new_baseline:
         _pass_rollback_on(plan)
+    _find_remnants(plan)
+    plan.later_endings = plan_waiting_schedule(state.with_environment(plan.after), plan.environment)
     return plan
+
+
+def plan_waiting_schedule(state: State, environment: Environment) -> list[Ending]:
+    """Return what the schedule ends before its time if it runs. An obstacle of today may be gone by then."""
+    current = state.environments[environment.pk]
+    schedule, override, rollout = current.schedule, current.override, current.rollout
+    ends_at = override.expires_at if override else rollout and rollout.due_at
+    if not (schedule and schedule.due_at and ends_at and schedule.due_at < ends_at):
+        return []
+    step = Step(action=Action.RUN_SCHEDULE, environment=environment)
+    later = Plan(state=state, step=step, at=schedule.due_at, revision=schedule.revision, after=current)
+    _serve(later, schedule.revision)
+    return later.endings
+
+
+def plan_retirement(state: State) -> list[Ending]:
+    """Return what retiring ends. An override runs on, because the last settings stay served."""
+    endings = []
+    for current in state.environments.values():
+        for work in (current.rollout, current.schedule):
+            if work:
+                endings.append(Ending(work, obstacles.describe_retirement(state.integration)))
+    return endings
+
+
+def _find_remnants(plan: Plan) -> None:
+    accounted: set[tuple[str, Environment]] = {(ending.kind, ending.work.environment) for ending in plan.iter_endings()}
+    for rollback in plan.after.rollbacks[len(plan.before.rollbacks) :]:
+        for holder in plan.state.environments.values():
+            for remnant in iter_remnants(plan.after, rollback, holder):
+                if (remnant.kind, holder.environment) not in accounted:
+                    accounted.add((remnant.kind, holder.environment))
+                    plan.remnants.append(remnant)
 
 
 def _take_step(plan: Plan, revision: Revision) -> None:
@@ -75,6 +112,7 @@ def _serve(plan: Plan, revision: Revision) -> None:
     plan.after = replace(plan.after, revision=revision, rollout=None, rollbacks=rollbacks)
     if revision != plan.before.revision:
         _fit_override(plan, revision)
+        plan.reverted_overrides = risks.list_reverted_overrides(plan.before, revision)
 
 
 def _list_new_rollbacks(plan: Plan, revision: Revision) -> list[Rollback]:
@@ -90,7 +128,7 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
         return
     plan.overlay, misfits = fit_override(revision.record, plan.environment.slug, patch)
     name = "this version" if revision.approved_at is None else revision.version
-    reason = f"Its values are part of {name}."
+    reason = f"{ABSORBED} {name}."
     if misfits:
         reason = f"It does not fit {name}. {' '.join(dict.fromkeys(misfits.values()))}"
     if plan.overlay is None:

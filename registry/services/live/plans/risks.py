@@ -6,8 +6,10 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from registry.delivery.differences import SettingChange, find_repeated
+from registry.delivery.override_fitting import fit_override
 from registry.design.record import DesignRecord
-from registry.models import Environment, Revision
+from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.models import Environment, Override, Revision
 from registry.services.live.plans.state import EnvironmentState, Rollback
 
 
@@ -72,6 +74,36 @@ def list_excluded_instances(current: EnvironmentState, revision: Revision) -> li
     """Return the instances whose system is no longer a party, so that they can't read the settings."""
     _, systems = find_dropped_names(current, revision)
     return [caller.instance for caller in current.callers if caller.system in systems]
+
+
+def list_missing_urls(revision: Revision, environment: Environment) -> list[str]:
+    """Return the contracts that need a URL, and have none in this environment."""
+    names = []
+    for contract in revision.record.contracts:
+        needs_url = contract.protocol in CALL_PROTOCOLS or contract.base_urls
+        if needs_url and not contract.find_endpoint(environment.slug):
+            names.append(str(contract.name))
+    return names
+
+
+def list_lost_urls(current: EnvironmentState, revision: Revision) -> list[str]:
+    contracts = current.revision.record.contracts if current.revision else ()
+    reachable = {contract.name for contract in contracts if contract.find_endpoint(current.environment.slug)}
+    return [name for name in list_missing_urls(revision, current.environment) if name in reachable]
+
+
+def list_reverted_overrides(current: EnvironmentState, revision: Revision) -> list[Override]:
+    """An override's values are in force as long as it would change nothing."""
+    if current.revision is None or current.revision.number <= revision.number:
+        return []
+    reverted = []
+    for override in current.absorbed_overrides:
+        old_overlay, old_misfits = fit_override(current.revision.record, current.environment.slug, override.patch)
+        new_overlay, new_misfits = fit_override(revision.record, current.environment.slug, override.patch)
+        was_in_force = old_overlay is None and old_misfits.keys() < override.patch["contracts"].keys()
+        if was_in_force and (new_overlay or new_misfits.keys() - old_misfits.keys()):
+            reverted.append(override)
+    return reverted
 
 
 def _get_contracts(record: DesignRecord) -> set[str]:

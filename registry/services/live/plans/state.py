@@ -1,7 +1,7 @@
 """What a plan is made from: the state of an integration in all environments, and one step."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from enum import StrEnum
 from typing import Self
@@ -10,6 +10,8 @@ from registry.delivery.overrides import Patch
 from registry.models import Environment, Integration, Override, Revision, Rollout, ScheduledRelease
 
 DEFAULT_OVERRIDE_MINUTES = 60
+ABSORBED = "Its values are part of"
+"""How the stored note of such an override begins."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,10 +44,12 @@ class EnvironmentState:
     rollout: Rollout | None = None
     schedule: ScheduledRelease | None = None
     may_scheduler_release: bool = True
-    ever_served: frozenset[int] = frozenset()
-    """The keys of versions."""
+    ever_served: Mapping[int, int] = field(default_factory=dict)
+    """By the key of each version, the number of its last release."""
     rollbacks: tuple[Rollback, ...] = ()
     callers: tuple[Caller, ...] = ()
+    absorbed_overrides: tuple[Override, ...] = ()
+    """Those that ended because a version had their values. They are only loaded for a step to an older version."""
 
 
 @dataclass(frozen=True, slots=True)
