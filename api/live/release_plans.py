@@ -15,6 +15,7 @@ from api.problems import ApiError
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
 from registry.models import Environment, Integration
+from registry.services.change_sets.remnants import describe_fellow_records
 from registry.services.live import overrides, rollouts
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.loading import load_state, make_plans
@@ -144,6 +145,6 @@ def _serialize_plan(plan: Plan) -> dict[str, Any]:
             plan_shapes.LostContract(name=name, instances=names) for name, names in plan.lost_contracts.items()
         ],
         undone_rollbacks=rollbacks,
-        notes=list(map(str, list_notes(plan))),
+        notes=list(map(str, list_notes(plan) + describe_fellow_records(plan))),
     )
     return shape.model_dump(mode="json") | {"settings": plan.settings}

@@ -14,7 +14,7 @@ from console.forms.action_forms import FlagField, NumberListField, ReasonForm, T
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment
-from registry.services.change_sets import moving, reading
+from registry.services.change_sets import moving, reading, remnants
 from registry.services.change_sets.runs import Action
 from registry.services.validation import truncate
 from registry.support.errors import DomainError
@@ -55,10 +55,16 @@ def _move(request: PageRequest, key: int, action: Action, verb: str) -> HttpResp
             return redirect("change-set", key)
         except DomainError as error:
             refusal = error
+    moves = moving.list_moves(change_set, action, environment)
+    left_behind = []
+    if action == Action.ROLL_BACK:
+        other_entries = set(reading.list_entries(change_set)) - {move.entry for move in moves}
+        left_behind = remnants.list_served_entries(other_entries, environment)
     context = {
         "change_set": change_set,
+        "left_behind": left_behind,
         "title": f"{verb} {environment.name}",
-        "moves": moving.list_moves(change_set, action, environment),
+        "moves": moves,
         "is_reason_optional": action == Action.PROMOTE,
         "typed": typed | {"chosen": seen_plans},
     }

@@ -20,7 +20,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.change_sets.summaries import Summary
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Person, Review, Role, paginate
-from registry.services.change_sets import finishing, moving, reading, signing
+from registry.services.change_sets import finishing, moving, reading, remnants, signing
 from registry.support.errors import DomainError
 
 _CHOICE = re.compile(rf"\b([0-9]{{1,18}}):({'|'.join(Role.values)}):([0-9a-f]{{64}}):([0-9a-f]*)")
@@ -115,6 +115,12 @@ def _describe_records(subject: ChangeSet, entries: list[ChangeSetEntry], by: Per
     awaited: Counter[str] = Counter()
     lines: Counter[Any] = Counter()
     to_promote, to_roll_back = set(), set()
+    kept_in: dict[int, list[str]] = {}
+    for served in remnants.list_served_entries(entries):
+        if served.repeated or reading.describe_departure(served.entry):
+            release = served.release
+            kept_in.setdefault(served.entry.pk, []).append(f"{release.environment.name} ({release.revision.version})")
+            to_roll_back.add(release.environment)
     for entry in entries:
         served_in = []
         if entry.review and entry.review.state == Review.State.APPROVED:
@@ -139,6 +145,7 @@ def _describe_records(subject: ChangeSet, entries: list[ChangeSetEntry], by: Per
     may_release = permissions.may_release(by)
     return {
         "rows": rows,
+        "kept_in": kept_in,
         "stuck_reviews": reading.list_stuck_reviews(subject),
         "departed_count": departed_count,
         "returned_count": states["withdrawn"] + states["changes_requested"] - departed_count,

@@ -28,8 +28,11 @@ from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.history import load_around
+from registry.services.change_sets.remnants import describe_fellow_records
 from registry.services.live import release_checks, releases, rollouts, schedules
 from registry.services.live.plans.loading import load_state, make_plans
+from registry.services.live.plans.notes import describe_missing_url, list_notes
+from registry.services.live.plans.risks import list_missing_urls
 from registry.services.live.plans.state import (
     Action,
     RolloutOptions,
@@ -224,7 +227,11 @@ def _render_release_page(
         "rollout_fields": [
             (name, *texts, typed.get(name, getattr(RolloutOptions(), name))) for name, *texts in ROLLOUT_FIELDS
         ],
-        "warnings": release_checks.list_release_warnings(revision, environment),
+        "warnings": [
+            describe_missing_url(name, environment)
+            for name in list_missing_urls(revision, environment)
+            if name not in plan.lost_urls
+        ],
         "checks": [check for check in checks if check.state != "not_checked"],
         "unchecked": [check for check in checks if check.state == "not_checked"],
         **_build_diff_context(compare_plan(plan)),
@@ -265,6 +272,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         "target": target,
         "withheld_warning": guards.has_withheld_text(target.revision) and guards.RELEASE_WARNING,
         "plan": plan,
+        "plan_notes": list_notes(plan) + describe_fellow_records(plan),
         "stops_rollout": rollout is not None,
         "withdrawn": rollout.revision if rollout else current.revision,
         "reason": typed["reason"],
