@@ -1,10 +1,23 @@
 """Takes each step in the model and in the registry, and compares what was shown, expected and served."""
 
+import re
 from datetime import timedelta
 
 from tests.releasing import documents
 from tests.releasing.model import ENVIRONMENTS, Model
 from tests.releasing.steps import FIRST_DESIGN
+
+VERBS = {"serves": "served", "rolls out": "rollout", "has a schedule for": "schedule"}
+
+
+def list_unsaid(model, environment, text):
+    """Return where a plan's sentences and the model disagree about what follows from the last step."""
+    sentences = re.findall(rf"(\w+) still ({'|'.join(VERBS)}) \d", text)
+    named = {(VERBS[verb], name.lower()) for name, verb in sentences}
+    faults = sorted(named ^ {(kind, name) for kind, name, _ in model.find_remnants(environment)})
+    if model.is_override_cut_short(environment) != ("cuts the override short" in text):
+        faults.append(("cut short", environment))
+    return faults
 
 
 class Judge:
@@ -27,7 +40,10 @@ class Judge:
         if outcome:
             for ending in outcome.ended:
                 assert installation.was_told(*ending), ending
+            for name, owner in outcome.reverted:
+                assert installation.was_told("override", name, owner), (name, owner)
             if installation.plan:
+                assert list_unsaid(model, environment, " ".join(installation.plan["notes"])) == []
                 self._compare_plan(installation.plan, environment, outcome)
             if installation.page:
                 self._compare_page(installation.page, action, environment, outcome)
@@ -59,5 +75,6 @@ class Judge:
         for name, version in outcome.undone:
             assert f"{self.installation.versions[version]} was rolled back in {name.title()}" in page
         if action == "begin_override":
+            assert "the override short" in page or not self.model.is_override_cut_short(environment)
             ends_at = self.installation.start + timedelta(seconds=self.model.read(environment)["override_ends_s"])
             assert any(f"until {ends_at + timedelta(seconds=slack):%H:%M} UTC" in page for slack in (0, 59))

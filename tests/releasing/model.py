@@ -3,6 +3,7 @@
 A design is {contract: {"retries": …, "total_ms": …}}, a version its index in `designs`, and a time is in seconds.
 """
 
+from copy import deepcopy
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -45,6 +46,8 @@ class Environment:
     """When a newer version went live, and the version before it."""
     blocked_until_s: float = -1e9
     alerts_s: list[int] = field(default_factory=list)
+    absorbed: list[Work] = field(default_factory=list)
+    """The overrides that ended because a version had their values."""
 
 
 @dataclass
@@ -53,6 +56,9 @@ class Outcome:
     """The kind, the environment and the owner of what the step ends besides its own subject."""
     lost: set[str] = field(default_factory=set)
     undone: set[tuple[str, int]] = field(default_factory=set)
+    withdrawn: set[tuple[str, int]] = field(default_factory=set)
+    reverted: set[tuple[str, str]] = field(default_factory=set)
+    """The environment and the owner of each absorbed override whose values a rollback takes away."""
 
 
 def flatten(design):
@@ -68,6 +74,10 @@ def overlay(design, values):
     return {
         name: {"wait_ms": DESIGNED_WAIT_MS, "forced": None} | design[name] | values.get(name, {}) for name in design
     }
+
+
+def has_values(design, values):
+    return values.keys() <= design.keys() and overlay(design, values) == overlay(design, {})
 
 
 def fits(settings):
@@ -123,6 +133,25 @@ class Model:
         good, bad, new = (flatten(self.designs[index]) for index in (place.version, withdrawn, version))
         return withdrawn > place.version and any(good.get(key) != bad.get(key) == new.get(key) for key in good | bad)
 
+    def find_remnants(self, name):
+        """Return where the versions or values still are that the last step withdrew from this environment."""
+        place, remnants = self.environments[name], set()
+        withdrawn_versions = [version for own, version in self.outcome.withdrawn if own == name]
+        for other in self.environments.values():
+            for kind, holder in (("served", other), ("rollout", other.rollout), ("schedule", other.schedule)):
+                for withdrawn in withdrawn_versions if holder and other is not place else ():
+                    if holder.version == withdrawn or self.repeats(place, withdrawn, holder.version):
+                        remnants.add((kind, other.name, holder.version))
+        return remnants
+
+    def is_override_cut_short(self, name):
+        """Let the time pass in a copy, in which the schedule meets no obstacle and nobody acts."""
+        future = deepcopy(self)
+        place, future.outcome = future.environments[name], Outcome()
+        if place.override and place.schedule and place.schedule.due_s < place.override.due_s:
+            future.serve(place, place.schedule.version)
+        return any(kind == "override" for kind, *_ in future.outcome.ended)
+
     def find_lost(self, place, version):
         return place.called & self.designs[place.version].keys() - self.designs[version].keys()
 
@@ -136,12 +165,18 @@ class Model:
             setattr(place, kind, None)
 
     def withdraw(self, place, version):
+        self.outcome.withdrawn.add((place.name, version))
         place.withdrawn_s[version] = self.now_s
         place.reinstated.discard(version)
 
     def serve(self, place, version, is_rollback=False):
         if version < place.version:
             self.withdraw(place, place.version)
+            for work in place.absorbed:
+                if has_values(self.designs[place.version], work.values) and not has_values(
+                    self.designs[version], work.values
+                ):
+                    self.outcome.reverted.add((place.name, work.owner))
         if is_rollback and place.rollout and version < place.rollout.version:
             self.withdraw(place, place.rollout.version)
         place.suspect = (self.now_s, place.version) if version > place.version and not is_rollback else None
@@ -162,6 +197,8 @@ class Model:
             elif settings["forced"]:
                 remaining[name] = {"forced": settings["forced"]}
         if overlay(design, remaining) == overlay(design, {}):
+            if remaining == values:
+                place.absorbed.append(place.override)
             self.end(place, "override")
         elif remaining != values:
             self.outcome.ended.add(("override", place.name, place.override.owner))

@@ -23,6 +23,7 @@ from registry.services.live.plans.state import (
     Step,
 )
 from tests.releasing import documents
+from tests.releasing.judge import list_unsaid
 from tests.releasing.model import ENVIRONMENTS, Model
 from tests.releasing.steps import FIRST_DESIGN, choose_step
 
@@ -49,7 +50,7 @@ def build_revision(version, design):
 def build_environment(model, name, revisions):
     place, index = model.environments[name], ENVIRONMENTS.index(name)
     policy = {"release_policy": "promote", "promoted_from_id": index} if index else {}
-    environment = Environment(pk=index + 1, slug=name, name=name, **policy)
+    environment = Environment(pk=index + 1, slug=name, name=name.title(), **policy)
     under_way = {}
     if work := place.override:
         under_way["patch"] = documents.build_patch(work.values)
@@ -70,7 +71,7 @@ def build_environment(model, name, revisions):
     return EnvironmentState(
         environment=environment,
         revision=revisions[place.version],
-        ever_served=frozenset(version + 1 for version in place.ever_served),
+        ever_served={version + 1: 1 for version in place.ever_served},
         rollbacks=tuple(rollbacks),
         callers=(Caller("orders-1", "order-service", frozenset(place.called)),),
         **under_way,
@@ -106,6 +107,8 @@ def test_each_plan_is_what_the_model_does(seeds):
             outcome = model.take(action, name, **arguments)
             if plan:
                 compare(plan, outcome, model.read(name), f"seed {seed}, step {number}: {action} {name} {arguments}")
+            if plan and outcome:
+                assert list_unsaid(model, name, " ".join(map(str, list_notes(plan)))) == [], (seed, number)
 
 
 def compare(plan, outcome, served, label):
