@@ -217,7 +217,8 @@ class DraftValues(Shape):
         max_length=100, examples=[{"contracts[payments-api].policy.timeouts.connect_ms": 450}]
     )
     """The new values by path, applied in order. A path names an item of a list in brackets, as findings do. `null`
-    removes a value or an item, and an object or a list replaces the old one whole.
+    removes a value or an item, and an object or a list replaces the old one whole. A path creates the item of an
+    environment, a status or an operation's policy. To add another named item, send an object to its path.
     """
 
 

@@ -10,6 +10,7 @@ JSON = "application/json"
 INTEGRATION = "/api/v1/integrations/orders-to-payments"
 DRAFT = f"{INTEGRATION}/revisions/draft"
 CONNECT = "contracts[payments-api].policy.timeouts.connect_ms"
+POLICY = "contracts[payments-api].policy"
 UNKNOWN = [{"about": CONNECT, "kind": "not_known", "words": "ask the vendor"}]
 
 
@@ -51,10 +52,54 @@ def test_a_value_is_refused_as_in_a_whole_document(client, wrong):
         ("contracts[0].name", "The list has [payments-api]."),
         ("contracts[payments-api].timeouts", "policy"),
         (f"{CONNECT}.value", "End the path before value"),
+        ("contracts[paymnets-api].policy.timeouts.read_ms", "end the path with its name, and send an object"),
+        ("contracts[refunds-api]", "send an object"),
+        ("contracts[*].name", "send the whole list"),
+        ("contracts[#2].name", "send the whole list"),
+        ("contracts.name", "send the whole list"),
+        (f"{POLICY}.retry.delays_ms[first]", "send the whole list"),
+        (f"{POLICY}.environments[stagign].timeouts.read_ms", "There is no such environment. Choose from: local"),
+        (f"{POLICY}.operations[gone].timeouts.read_ms", "There is no such operation."),
+        (f"{POLICY}.environments[staging].read_ms", "timeouts"),
     ],
 )
 def test_a_wrong_path_is_told_what_there_is(client, pointer, fix):
     assert fix in patch(client, {pointer: 1}).json()["errors"][0]["fix"]
+
+
+def test_a_key_creates_its_item(client):
+    expected = build_document()
+    [contract] = expected["contracts"]
+    operation = contract["operations"][0]
+    contract["policy"]["environments"] = [{"environment": "staging", "timeouts": {"read_ms": 900, "connect_ms": 90}}]
+    contract["policy"]["operations"] = [{"operation": operation["name"], "retry": {"max_retries": 0}}]
+    contract["errors"].append({"status": "418", "code": "TEAPOT"})
+    operation.setdefault("responses", []).append({"status": 206, "media_type": "text/csv"})
+    expected["contracts"].append({"name": "refunds-api", "consumer": "order-service"})
+    values = {
+        f"{POLICY}.environments[staging].timeouts.read_ms": 900,
+        f"{POLICY}.environments[staging].timeouts.connect_ms": 90,
+        f"{POLICY}.operations[{operation['name']}].retry.max_retries": 0,
+        "contracts[payments-api].errors[418].code": "TEAPOT",
+        f"contracts[payments-api].operations[{operation['name']}].responses[206].media_type": "text/csv",
+        "contracts[refunds-api]": {"consumer": "order-service"},
+    }
+    assert patch(client, values).json() == expected
+
+
+@pytest.mark.parametrize(
+    "values",
+    [
+        {f"{POLICY}.environments[staging].timeouts.read_ms": None},
+        {f"{POLICY}.environments[staging].timeouts.read_ms": "soon"},
+        {"contracts[payments-api].errors[sometimes].code": "X"},
+        {"contracts[refunds-api]": {"name": "other"}},
+        {"contracts[]": {}},
+    ],
+)
+def test_a_refused_value_creates_no_item(client, values):
+    assert patch(client, values).status_code == 422
+    assert Revision.objects.get().document == build_document()
 
 
 def test_the_etag_and_the_state_are_checked(client, draft):
