@@ -35,6 +35,7 @@ from console.authoring import (
     notes,
     presence,
     rules,
+    shelved_drafts,
 )
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import (
@@ -306,6 +307,9 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/review/withdraw-signature/", signing.withdraw, "signature-withdraw"),
     protected_path("integrations/<plain:slug>/review/invite/", invitations.invite, "reviewer-invite"),
     protected_path("integrations/<plain:slug>/rename/", corrections.rename, "rename"),
+    protected_path("integrations/<plain:slug>/put-aside/", shelved_drafts.put_aside, "put-aside"),
+    protected_path("integrations/<plain:slug>/put-aside/<int:key>/", shelved_drafts.take_up, "take-up"),
+    protected_path("integrations/<plain:slug>/put-aside/<int:key>/discard/", shelved_drafts.discard, "shelved-discard"),
     protected_path("integrations/<plain:slug>/discard/", corrections.discard, "discard"),
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),

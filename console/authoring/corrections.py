@@ -66,6 +66,7 @@ def discard(request: PageRequest, slug: str) -> HttpResponse:
         "lead": f"All changes since {in_force.version} are lost, and that can't be undone. It was edited by {editors}.",
         "button": "Discard draft",
         "is_danger": True,
+        "links": [Link("Put it aside instead…", reverse("put-aside", args=[slug]))],
         "crumb": Link(integration.name, reverse("integration", args=[slug])),
     }
     form = partial(SeenForm, initial={"etag": draft.etag})

@@ -19,7 +19,7 @@ from registry.access import permissions
 from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Revision, Version
+from registry.models import Environment, Integration, Revision, ShelvedDraft, Version
 from registry.services.authoring import revisions
 from registry.services.signers import list_awaited_signers
 from registry.support.errors import DomainError, Invalid, Stale
@@ -52,6 +52,9 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         "may_release": permissions.may_release(by) and integration.state != Integration.State.RETIRED,
         **({} if before else _describe_open_version(integration)),
     }
+    if not before:
+        shelved_drafts = ShelvedDraft.objects.filter(revision__integration=integration).defer("revision__document")
+        context["shelved_drafts"] = shelved_drafts.select_related("revision__created_by", "shelved_by")
     context["may_restore"] = context["may_edit"] and not _is_frozen(integration)
     return render(request, "console/authoring/history.html", context)
 

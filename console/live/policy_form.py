@@ -27,10 +27,11 @@ Params = Mapping[str, Any]
 
 
 class Setting(NamedTuple):
-    """A control, with the current value and the text in it."""
+    """A control, with the text that it began with, the served value, and the text in it."""
 
     spec: Spec
     name: str
+    initial: str
     now: str
     text: str
     problem: Problem | None
@@ -47,6 +48,8 @@ class PolicyForm:
     posted: Params
     preset: Params = field(default_factory=dict)
     """A patch that the form starts with. What it says about other policies is sent unchanged."""
+    served: Contract | None = None
+    """What the environment serves, if that may differ from the contract that the controls start with."""
 
     @classmethod
     def build(cls, record: DesignRecord, environment: Environment, query: Params, posted: Params) -> "PolicyForm":
@@ -99,9 +102,21 @@ class PolicyForm:
             return patch
         raise Invalid([UNCHANGED])
 
+    def find_contract(self, record: DesignRecord) -> Contract | None:
+        """Return the form's contract in another version."""
+        return next((contract for contract in record.contracts if contract.name == self.contract.name), None)
+
+    def format_values(self, contract: Contract) -> dict[str, str]:
+        """Return what the controls would show for the contract of another version."""
+        policy = self._narrow(contract).policy
+        return {
+            f"{part}.{spec.name}": format_for_control(spec, getattr(getattr(policy, part), spec.name))
+            for part, spec in self._iter_specs()
+        }
+
     def draw(self, changed: DesignRecord | None, label: str) -> policy_picture.Picture | None:
-        """Draw the policy as it is and, if that looks different, as it is in the changed record."""
-        before = after = self._narrow(self.contract)
+        """Draw the policy as it is served and, if that looks different, as it is in the changed record."""
+        before = after = self._narrow(self.served or self.contract)
         for contract in changed.contracts if changed else ():
             if contract.name == self.contract.name:
                 after = self._narrow(contract)
@@ -110,11 +125,12 @@ class PolicyForm:
     def build_context(self, problems: list[Problem], other_controls: tuple[str, ...]) -> dict[str, Any]:
         """Return the controls by part of the policy, and the problems that no control shows."""
         problems_by_control = {self._get_control_name(problem): problem for problem in problems}
-        policy = self._narrow(self.contract).policy
+        initial_texts = self.format_values(self.contract)
+        served_texts = self.format_values(self.served or self.contract)
         groups: dict[str, list[Setting]] = {}
         for part, spec in self._iter_specs():
             name = f"{part}.{spec.name}"
-            now = format_for_control(spec, getattr(getattr(policy, part), spec.name))
+            initial = initial_texts[name]
             typed = self._get_typed(name)
             problem = problems_by_control.pop(name, None)
             if problem:
@@ -122,12 +138,16 @@ class PolicyForm:
                 problem = replace(problem, message=problem.message.rstrip("."))
             if problem and spec.quantity:
                 problem = explain_problem(spec.quantity, typed or "", problem)
-            setting = Setting(spec, name, now, now if typed is None else typed, problem)
+            setting = Setting(spec, name, initial, served_texts[name], initial if typed is None else typed, problem)
             groups.setdefault(LIVE_PARTS[part].TITLE, []).append(setting)
         return {
             "policy_form": self,
             "groups": [
-                (title, settings, any(setting.problem or setting.text != setting.now for setting in settings))
+                (
+                    title,
+                    settings,
+                    any(setting.problem or not setting.initial == setting.text == setting.now for setting in settings),
+                )
                 for title, settings in groups.items()
             ],
             "control_problems": {name: problems_by_control.pop(name, None) for name in other_controls},

@@ -25,6 +25,7 @@ ROUTES_BY_PAGE = {
     "design/search.md#work-on-many-integrations": ("/lists/",),
     "design/search.md#use-the-map": ("/landscape/",),
     "design/history.md": (f"{INTEGRATION}/changes/", f"{INTEGRATION}/diff/", f"{INTEGRATION}/restore/"),
+    "design/put-aside.md": (f"{INTEGRATION}/put-aside/",),
     "design/history.md#rename-discard-or-delete": (f"{INTEGRATION}/rename/", f"{INTEGRATION}/discard/"),
     "design/retire.md": (f"{INTEGRATION}/deprecate/", f"{INTEGRATION}/retire/"),
     "design/change-sets.md": ("/change-sets/",),

@@ -33,7 +33,7 @@ def choose_earlier_round(
     earlier_rounds = {
         str(other.round): other
         for other in rounds
-        if other.revision_id == review.revision_id and other.round < review.round
+        if other.revision.work_number == review.revision.work_number and other.round < review.round
     }
     own_actions = _list_own_actions(list(earlier_rounds.values()), visit, by)
     earlier = earlier_rounds.get(since) or next(iter(own_actions), None)
@@ -41,14 +41,17 @@ def choose_earlier_round(
         return None
     has_decided = own_actions.get(earlier) in ("signed", "returned")
     descriptions = Description.objects.filter(
-        revision=review.revision_id, saved_at__gt=earlier.submitted_at, saved_at__lte=review.submitted_at
+        integration=review.integration_id,
+        revision__number__range=(earlier.revision.number, review.revision.number),
+        saved_at__gt=earlier.submitted_at,
+        saved_at__lte=review.submitted_at,
     )
     return EarlierRound(
         earlier,
         own_actions.get(earlier, ""),
         is_requested=since == OWN_ROUND or since in earlier_rounds or (has_decided and not since),
         has_other_text=earlier.document != review.document,
-        changed_descriptions=sorted(descriptions.values_list("name", flat=True)),
+        changed_descriptions=sorted(set(descriptions.values_list("name", flat=True))),
     )
 
 

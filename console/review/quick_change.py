@@ -1,7 +1,9 @@
 """The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft."""
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
+from itertools import chain
 from typing import Any
 from urllib.parse import parse_qsl
 
@@ -21,14 +23,16 @@ from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery import repeated_writes
-from registry.delivery.overrides import patch_design, to_design_patch
+from registry.delivery.overrides import apply_patch, patch_design, to_design_patch
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
+from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS
-from registry.models import Environment, Integration, Override, Revision
+from registry.models import Environment, Integration, Override, Person, Revision
 from registry.services import coverage, real_calls
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
+from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import quick_changes
 from registry.services.signers import list_signers
@@ -75,12 +79,28 @@ def _send(request: PageRequest, slug: str, params: dict[str, Any], action: Actio
         refusal = error
     integration, form = _load_form(request, slug, params)
     current = subject.get_revision(integration, "")
-    if isinstance(refusal, Conflict) and params["etag"] != current.etag:
-        if form.parse_patch() and _try_patch(current, form) == current.record:
+    if isinstance(refusal, Conflict) and _is_stale(integration, params):
+        # A draft that has the value is no answer to someone who wants it signed.
+        is_as_asked = "add" in params or not current.may_change
+        if is_as_asked and form.parse_patch() and _fits(current, form) and _try_patch(current, form) == current.record:
             messages.info(request, f"Version {current.version} has this change already.")
             return redirect("changes", slug)
         refusal = Conflict("The design has changed since you opened this form.", "Check it, then send it again.")
     return _render_page(request, integration, form, refusal)
+
+
+def _is_stale(integration: Integration, params: dict[str, Any]) -> bool:
+    """Saves of the draft don't hold up a change that puts it aside."""
+    current, base = subject.get_revision(integration, ""), _get_base(integration)
+    if "add" in params and params.get("draft_etag") != current.etag:
+        return True
+    open_key = "" if current == base else str(current.pk)
+    return (params["etag"], params.get("draft", "")) != (base.etag, open_key)
+
+
+def _get_base(integration: Integration) -> Revision:
+    assert integration.in_force is not None
+    return integration.in_force
 
 
 def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple[Integration, PolicyForm]:
@@ -89,7 +109,7 @@ def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple
     if integration.in_force is None or integration.state == Integration.State.RETIRED:
         raise Http404("No settings are live.")
     environment = get_object_or_404(Environment, slug=params["environment"])
-    record = subject.get_revision(integration, "").record
+    record = _get_base(integration).record
     if not params.get("override"):
         return integration, PolicyForm.build(record, environment, params, params)
     key = parse_number(params["override"]) or 0
@@ -100,8 +120,8 @@ def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple
     return integration, PolicyForm.build(record, environment, params, params).start_from(patch)
 
 
-def _require_change(current: Revision, form: PolicyForm) -> DesignRecord:
-    revisions.require_fresh(current, form.posted["etag"])
+def _require_change(current: Revision, form: PolicyForm, etag: str) -> DesignRecord:
+    revisions.require_fresh(current, etag)
     record = _patch(current, form)
     if record == current.record:
         raise Invalid([UNCHANGED])
@@ -110,8 +130,10 @@ def _require_change(current: Revision, form: PolicyForm) -> DesignRecord:
 
 def _save_in_draft(request: PageRequest, integration: Integration, form: PolicyForm) -> HttpResponse:
     current = subject.get_revision(integration, "")
-    record = _require_change(current, form)
-    revisions.save(current, documents.dump(record), by=get_user(request), if_match=form.posted["etag"])
+    if not _fits(current, form):
+        raise Conflict("The draft has renamed or removed this policy.", "Make your change in the draft itself.")
+    record = _require_change(current, form, form.posted.get("draft_etag", ""))
+    revisions.save(current, documents.dump(record), by=get_user(request), if_match=current.etag)
     messages.success(request, f"Added to draft {current.version}. It goes live when the draft is approved.")
     return redirect("design", integration.slug)
 
@@ -122,11 +144,15 @@ def _submit_and_sign(
     by = get_user(request)
     posted = dict(form.posted)
     password = posted.pop("password", "")
-    record = _require_change(subject.get_revision(integration, ""), form)
+    record = _require_change(_get_base(integration), form, posted["etag"])
     if identity is None and single_sign_on.is_needed_to_sign(by):
         return single_sign_on.confirm(request, posted)
     seen = quick_changes.Seen(
-        posted["etag"], posted.get("warnings", "").splitlines(), posted.get("meaning", ""), posted.get("forecast", "")
+        posted["etag"],
+        posted.get("warnings", "").splitlines(),
+        posted.get("meaning", ""),
+        posted.get("forecast", ""),
+        parse_number(posted.get("draft", "")),
     )
     review = quick_changes.submit_and_sign(
         integration, record, by=by, note=posted.get("change_note", ""), seen=seen, password=password, identity=identity
@@ -136,6 +162,17 @@ def _submit_and_sign(
         return redirect("review", integration.slug)
     messages.success(request, f"Version {review.revision.version} is signed and approved.")
     return subject.redirect_to_live(integration, form.environment)
+
+
+def _fits(revision: Revision, form: PolicyForm) -> bool:
+    """Whether the version has every policy that the form changes."""
+    policies: set[tuple[str | None, str | None]] = set()
+    for contract in revision.record.contracts:
+        policies |= {(contract.name, name) for name in ("", *(own.operation for own in contract.policy.operations))}
+    changed_policies = {(form.contract.name, form.operation)}
+    for contract_name, parts in form.preset.get("contracts", {}).items():
+        changed_policies |= {(contract_name, name) for name in ("", *parts.get("operations", ()))}
+    return changed_policies <= policies
 
 
 def _patch(revision: Revision, form: PolicyForm) -> DesignRecord:
@@ -155,28 +192,74 @@ def _render_page(
 ) -> HttpResponse:
     by = get_user(request)
     current = subject.get_revision(integration, "")
-    record = _try_patch(current, form) or current.record
-    context = subject.build_head_context(integration, by=by, tab="live") | {
-        **form.build_context(list_problems(refusal) if refusal else [], ("change_note",)),
+    problems = list_problems(refusal) if refusal else []
+    status = get_status(refusal) if refusal else 200
+    context = subject.build_head_context(integration, by=by, tab="live")
+    if current.state == Revision.State.IN_REVIEW:
+        context |= form.build_context(problems, ())
+        settings = chain.from_iterable(group for _, group, _ in context["groups"])
+        review = current.reviews.latest("round")
+        context |= {
+            "review": review,
+            "signature_count": review.sign_offs.filter(voided_at=None).count(),
+            "may_withdraw": permissions.may_withdraw(by, review),
+            "typed_settings": [setting for setting in settings if setting.text != setting.initial],
+        }
+        return render(request, "console/live/change_in_review.html", context, status=status)
+    form = replace(form, served=_load_served_contract(integration, form))
+    context |= form.build_context(problems, ("change_note",)) | _describe_change(integration, form, by)
+    if current.may_change:
+        context |= {
+            "draft": current,
+            "fits_draft": _fits(current, form),
+            "draft_values": _describe_draft(current, form),
+        }
+    return render(request, TEMPLATE, context, status=status)
+
+
+def _load_served_contract(integration: Integration, form: PolicyForm) -> Contract:
+    """Return an empty contract if the environment serves none of this name."""
+    release = releases.get_in_force(integration, form.environment)
+    if release is None:
+        return Contract()
+    record = release.revision.record
+    if release.patch:
+        record = apply_patch(record, form.environment.slug, release.patch).record
+    return form.find_contract(record) or Contract()
+
+
+def _describe_change(integration: Integration, form: PolicyForm, by: Person) -> dict[str, Any]:
+    base = _get_base(integration)
+    record = _try_patch(base, form) or base.record
+    preview = quick_changes.preview(base, record, by=by)
+    signers = list_signers(preview.review, preview.review.minimums, without_draft=True)
+    shortages = coverage.assess(preview.review, signers).shortages
+    forecast = forecast_approval(integration, record)
+    return {
         "picture": form.draw(record, "With the change"),
         "scopes": _describe_scopes(form),
-        "comparison": Comparison(current.record, record, slug=integration.slug),
-        "repeated_writes": repeated_writes.list_new_sentences(current.record, record),
-        "first_retries": repeated_writes.list_first_retries(current.record, record),
-        "first_timeouts": repeated_writes.list_first_timeouts(current.record, record),
-        "call_effects": real_calls.list_effects(load_traffic(integration, record), current.record, record),
-        "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
+        "comparison": Comparison(base.record, record, slug=integration.slug),
+        "repeated_writes": repeated_writes.list_new_sentences(base.record, record),
+        "first_retries": repeated_writes.list_first_retries(base.record, record),
+        "first_timeouts": repeated_writes.list_first_timeouts(base.record, record),
+        "call_effects": real_calls.list_effects(load_traffic(integration, record), base.record, record),
+        "impact": across.compute_impact(base, base.record, record) if record != base.record else [],
+        "preview": preview,
+        "signers": signers,
+        "shortages": shortages,
+        "errors": [(error, form.encode_repair(error.repair)) for error in preview.errors],
+        "followed_timeout": form.find_followed_timeout(record),
+        "may_fix": bool(shortages) and permissions.may_manage_approval_rules(by),
+        "forecast": forecast,
+        "own_plan": next(plan for plan in forecast.plans if plan.environment == form.environment),
     }
-    if current == integration.in_force:
-        preview = quick_changes.preview(current, record, by=by)
-        signers = list_signers(preview.review, preview.review.minimums)
-        shortages = coverage.assess(preview.review, signers).shortages
-        context |= {"preview": preview, "signers": signers, "shortages": shortages}
-        context["errors"] = [(error, form.encode_repair(error.repair)) for error in preview.errors]
-        context["followed_timeout"] = form.find_followed_timeout(record)
-        context["may_fix"] = bool(shortages) and permissions.may_manage_approval_rules(by)
-        context["forecast"] = forecast_approval(integration, record)
-    return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
+
+
+def _describe_draft(draft: Revision, form: PolicyForm) -> dict[str, str]:
+    """Say, by control, where the draft has another value than the version in force."""
+    signed_texts = form.format_values(form.contract)
+    texts = form.format_values(form.find_contract(draft.record) or form.contract)
+    return {name: f"The draft has {text or 'no value'}." for name, text in texts.items() if text != signed_texts[name]}
 
 
 def _describe_scopes(form: PolicyForm) -> dict[str, str]:

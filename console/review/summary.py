@@ -16,6 +16,7 @@ from registry.access import scoping
 from registry.design.diff import Verdict
 from registry.design.record.findings import RelatedPlace, Severity
 from registry.models import Review, Version, Visit
+from registry.services.authoring import taking_up
 
 
 def build_context(
@@ -39,13 +40,14 @@ def build_context(
     view.changed_at = review.submitted_at if compared_round else None
     if review != rounds[0]:
         view.may_comment = False
-    own_rounds = [other for other in rounds if other.revision_id == review.revision_id]
+    own_rounds = [other for other in rounds if other.revision.work_number == review.revision.work_number]
     earlier_rounds = [other for other in own_rounds if other.round < review.round]
     approval = next((other for other in rounds if base and other.revision_id == base.pk), None)
     return {
         **draw_document(view),
         **_list_warnings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
+        "lost_values": taking_up.list_review_losses(review) if review.is_open else [],
         "round_url": round_url,
         "newer_round": own_rounds[0] if own_rounds[0] != review else None,
         "returned_rounds": _list_returned_rounds(earlier_rounds, view.user.pk),

@@ -45,6 +45,14 @@ def compare_settings(old_settings: Mapping[str, Any], new_settings: Mapping[str,
     return [SettingChange(path, old.get(path), new.get(path)) for path in new | old if old.get(path) != new.get(path)]
 
 
+def find_lost(base: DesignRecord, signed: DesignRecord, new: DesignRecord, environment: str) -> list[SettingChange]:
+    """Return the changes from `signed` to `new` in those values that `signed` has changed since `base`."""
+    base, new = _copy_contract_names(signed, base), _copy_contract_names(signed, new)
+    before, between, after = (compile_settings(record, environment) for record in (base, signed, new))
+    signed_paths = {change.path for change in compare_settings(before, between)}
+    return [change for change in compare_settings(between, after) if change.path in signed_paths]
+
+
 def find_repeated(
     served: DesignRecord, withdrawn: DesignRecord, new: DesignRecord, environment: str
 ) -> list[SettingChange]:

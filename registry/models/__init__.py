@@ -13,6 +13,7 @@ from .authoring.integrations import ME, NOBODY, Integration
 from .authoring.lists import ListPreference, SavedView
 from .authoring.revisions import Contribution, Revision
 from .authoring.search import SearchEntry, SearchWord
+from .authoring.shelved_drafts import ShelvedDescription, ShelvedDraft
 from .authoring.surveys import Survey, SurveyFinding
 from .authoring.tags import Tag, Tagging
 from .authoring.uploads import Upload

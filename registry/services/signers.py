@@ -60,8 +60,11 @@ class Signers:
         return ", ".join(person.name for person in self.people)
 
 
-def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
-    """Return who can sign each of these roles, in their order. The review may be an unsaved preview."""
+def list_signers(review: Review, roles: Iterable[Role], *, without_draft: bool = False) -> list[Signers]:
+    """Return who can sign each of these roles, in their order. The review may be an unsaved preview.
+
+    `without_draft` is for a change that puts the open draft aside, so that its editors can approve.
+    """
     integration = review.integration
     author = review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
@@ -77,6 +80,8 @@ def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
         if membership.is_lead:
             leads += [(membership.person, slug) for slug in membership.team.list_signed_slugs(review.pk)]
     contributors = permissions.select_contributions_since_approval(integration).values("person")
+    if without_draft:
+        contributors = contributors.exclude(revision=integration.current_id)
     is_approver = filter_by_permission("approve_revision") & Q(is_machine=False) & ~Q(pk__in=contributors)
     candidates = Person.objects.filter(is_approver | Q(filter_acting(), pk=author.pk)).order_by("username")
     # External leads see what their teams are asked to sign. Other external people may not.

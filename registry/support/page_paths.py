@@ -33,6 +33,7 @@ PATHS = {
     "rollout": "/integrations/{}/live/rollouts/{}/",
     "source": "/dead-letters/{}/",
     "system": "/systems/{}/",
+    "take-up": "/integrations/{}/put-aside/{}/",
     "team": "/teams/{}/",
     "webhook": "/webhooks/{}/",
 }

@@ -45,6 +45,8 @@ class Revision(models.Model):
     """The number of the newest edit in its history."""
     lock_version = models.PositiveIntegerField(default=1)
     based_on = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="+")
+    first_number = models.PositiveIntegerField(null=True)
+    """For a draft that was put aside and taken up: the `number` with which it began."""
     change_note = models.TextField(blank=True)
     created_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     created_at = models.DateTimeField()
@@ -90,6 +92,11 @@ class Revision(models.Model):
     def version(self) -> str:
         """The displayed version number, such as 1.2."""
         return f"{self.major}.{self.minor}"
+
+    @property
+    def work_number(self) -> int:
+        """Stays the same when a draft is put aside and taken up, so that its rounds of review continue."""
+        return self.first_number or self.number
 
     @property
     def etag(self) -> str:

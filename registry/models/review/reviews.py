@@ -118,6 +118,11 @@ WHERE person_id = ANY(%(people)s)
 
 
 class ReviewQuerySet(models.QuerySet["Review"]):
+    def rounds_of(self, revision: Revision) -> "ReviewQuerySet":
+        """Select the rounds of a version, including those from before it was put aside."""
+        is_same_work = Q(revision__number=revision.work_number) | Q(revision__first_number=revision.work_number)
+        return self.filter(is_same_work, integration=revision.integration_id)
+
     def open(self) -> "ReviewQuerySet":
         return self.filter(state=Review.State.OPEN)
 

@@ -14,6 +14,8 @@ LABELS: dict[str, str] = {
     "integration.handed_over": "Handed over to another team",
     "integration.owner_set": "Owner changed",
     "revision.started": "Draft created",
+    "revision.put_aside": "Draft put aside",
+    "revision.taken_up": "Draft taken up",
     "revision.discarded": "Draft discarded",
     "revision.saved": "Draft saved",
     "revision.defaults_kept": "Defaults confirmed in draft",

@@ -9,6 +9,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
 from registry.services.deletion_plans import Blocker, DeletionPlan
+from registry.services.notifications import draft_notices
 from registry.services.validation import clean_line
 from registry.services.withholding import guards
 from registry.support.errors import Conflict
@@ -39,9 +40,17 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
         raise Conflict("This draft is the only version.", "Delete the integration instead.")
     if if_match:
         revisions.require_fresh(draft, if_match)
+    draft_notices.notify_discarded(draft, by=by)
+    draft_notices.notify_can_return(integration)
+    keeps_text = draft.reviews.exists() or draft.threads.exists()
+    close_draft(integration, draft, "revision.discarded", by=by, keeps_text=keeps_text)
+
+
+def close_draft(integration: Integration, draft: Revision, event_kind: str, *, by: Person, keeps_text: bool) -> None:
+    """Make the version in force the newest. The caller has locked the draft."""
     integration.current = integration.in_force
     _index_newest_version(integration)
-    if draft.reviews.exists() or draft.threads.exists():
+    if keeps_text:
         # Later versions would inherit them.
         Description.objects.filter(revision=draft).delete()
         Revision.objects.filter(pk=draft.pk).update(state=Revision.State.DISCARDED)
@@ -52,9 +61,7 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
         read_at=timezone.now()
     )
     details = {"version": draft.version, "content_hash": draft.content_hash}
-    events.record(
-        "revision.discarded", by=by, integration=integration, subject=revisions.format_subject(draft), data=details
-    )
+    events.record(event_kind, by=by, integration=integration, subject=revisions.format_subject(draft), data=details)
 
 
 @transaction.atomic

@@ -30,8 +30,8 @@ from registry.support.errors import Invalid
 
 INVALID = "invalid-file"
 FORMAT = "record file"
-EDITS = (SAVED, IMPORTED, "revision.restored", "proposal.taken", "integration.created")
-DESCRIPTION_EDITS = ("description.saved", "description.removed")
+EDITS = (SAVED, IMPORTED, "revision.restored", "revision.taken_up", "proposal.taken", "integration.created")
+DESCRIPTION_EDITS = ("revision.taken_up", "description.saved", "description.removed")
 Action = Literal["create", "start_draft", "update_draft", "none"]
 
 

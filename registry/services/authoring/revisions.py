@@ -18,7 +18,7 @@ from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
 from registry.design.writing.old_defaults import follow_defaults
-from registry.models import Contribution, DraftEdit, Event, Integration, Person, Review, Revision, Version
+from registry.models import Contribution, DraftEdit, Event, Integration, Person, Review, Revision, ShelvedDraft, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
 from registry.services.audit import events
@@ -48,7 +48,7 @@ def start_draft(integration: Integration, *, by: Person) -> Revision:
         raise Conflict("A draft already exists.", "Continue with that draft.")
     base = locked_integration.in_force
     assert base is not None
-    draft = _build_successor(locked_integration, base, by=by)
+    draft = build_successor(locked_integration, base, by=by)
     write(locked_integration, draft, base.record, at=draft.created_at)
     locked_integration.current = draft
     locked_integration.save()
@@ -88,6 +88,8 @@ def restore(
     require_open(locked_integration, draft)
     require_fresh(draft, if_match)
     record = _copy_sections(draft.record, version.record, event_data["sections"])
+    if record != draft.record:
+        copy_shelved_editors(version.revision, draft)
     return replace(locked_integration, draft, record, by=by, kind="revision.restored", event_data=event_data)
 
 
@@ -96,16 +98,17 @@ def _restore_into_new(
 ) -> Revision:
     base = integration.in_force
     assert base is not None
-    draft = _build_successor(integration, base, by=by)
+    draft = build_successor(integration, base, by=by)
     record = _copy_sections(base.record, version.record, event_data["sections"])
     if documents.hash_content(record) == base.content_hash:
         raise Conflict(f"Version {base.version}, which is in force, is identical.", "Start a new draft.")
     draft.store_identities(base.identities.follow(base.record, record), documents.hash_content(record))
     write(integration, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)
+    copy_shelved_editors(version.revision, draft)
     integration.current = draft
     integration.save()
-    data = {**event_data, "based_on": base.version, "changes": _summarize_changes(base.record, record)}
+    data = {**event_data, "based_on": base.version, "changes": summarize_changes(base.record, record)}
     events.record("revision.restored", by=by, integration=integration, subject=format_subject(draft), data=data)
     return draft
 
@@ -119,7 +122,7 @@ def _get_open_revision(integration: Integration) -> Revision | None:
     return integration.current if integration.current_id != integration.in_force_id else None
 
 
-def _build_successor(integration: Integration, base: Revision, *, by: Person) -> Revision:
+def build_successor(integration: Integration, base: Revision, *, by: Person) -> Revision:
     """Return the unsaved successor of the version in force."""
     # Discarded drafts keep their numbers.
     newest = integration.revisions.only("number", "minor", "integration").latest("number")
@@ -244,6 +247,13 @@ def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
     Contribution.objects.get_or_create(revision=revision, person=by, defaults={"first_at": at})
 
 
+def copy_shelved_editors(source: Revision, draft: Revision) -> None:
+    """If `source` is put aside, make its editors count as editors of `draft`, which gets its text."""
+    for shelved in ShelvedDraft.objects.filter(revision=source):
+        rows = [Contribution(revision=draft, person_id=key, first_at=shelved.shelved_at) for key in shelved.editor_ids]
+        Contribution.objects.bulk_create(rows, ignore_conflicts=True)
+
+
 def format_subject(revision: Revision) -> str:
     """Return the subject of audit events about a version."""
     return f"integration/{revision.integration.slug}/{revision.version}"
@@ -291,13 +301,13 @@ def replace(
         **(event_data or {}),
         "before": {"etag": old_etag, "content_hash": old_hash},
         "after": {"etag": draft.etag, "content_hash": draft.content_hash},
-        "changes": _summarize_changes(before, record),
+        "changes": summarize_changes(before, record),
     }
     events.record(kind, by=by, integration=integration, subject=format_subject(draft), data=data)
     return draft
 
 
-def _summarize_changes(before: DesignRecord, after: DesignRecord) -> list[dict[str, str]]:
+def summarize_changes(before: DesignRecord, after: DesignRecord) -> list[dict[str, str]]:
     """Summarize the changes for the audit log. The event also contains hashes of the full content."""
     changes = compare(before, after)
     summaries = [

@@ -13,7 +13,7 @@ def build_for_people(review: Review, people: Collection[Person]) -> dict[Person,
     """Return each person's link, which compares with the last earlier round that they signed or returned."""
     last_rounds = {}
     if review.round > 1:
-        earlier_rounds = Review.objects.filter(revision=review.revision_id, round__lt=review.round)
+        earlier_rounds = Review.objects.rounds_of(review.revision).filter(round__lt=review.round)
         returns = earlier_rounds.filter(state=Review.State.CHANGES_REQUESTED).values_list("ended_by", "round")
         signatures = _select_sign_offs().filter(review__in=earlier_rounds).values_list("person", "review__round")
         last_rounds = dict(sorted([*returns, *signatures]))
@@ -27,8 +27,11 @@ def build_for_integrations(slugs: Collection[str], person: Person) -> dict[str, 
         return {}
     has_signed = Exists(_select_sign_offs().filter(review=OuterRef("pk"), person=person))
     has_returned = Q(state=Review.State.CHANGES_REQUESTED, ended_by=person)
+    first_number = OuterRef("revision__first_number")
+    is_same_work = Q(revision=OuterRef("revision")) | Q(revision__number=first_number)
+    is_same_work |= Q(revision__first_number=first_number)
     answered = Review.objects.filter(
-        has_returned | has_signed, revision=OuterRef("revision"), round__lt=OuterRef("round")
+        has_returned | has_signed, is_same_work, integration=OuterRef("integration"), round__lt=OuterRef("round")
     )
     rounds = Review.objects.filter(integration__slug__in=slugs, revision=F("integration__current")).order_by("round")
     rows = rounds.values_list(

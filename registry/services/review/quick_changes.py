@@ -10,7 +10,7 @@ from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Person, Review, Revision, Role
 from registry.services import locks, requirements
 from registry.services.accounts.identities import Identity
-from registry.services.authoring import revisions
+from registry.services.authoring import revisions, shelving
 from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict
 
@@ -32,6 +32,8 @@ class Seen:
     warning_keys: list[str]
     meaning: str
     forecast: str
+    draft_id: int | None = None
+    """The open draft, which the author has agreed to put aside."""
 
 
 def submit_and_sign(
@@ -50,12 +52,15 @@ def submit_and_sign(
     # Outside the transaction, so that a wrong password stays counted and logged.
     proof = reviews.confirm_signer(by, password, identity, signed=integration.in_force, role=Role.AUTHOR)
     with transaction.atomic():
-        base = locks.lock_integration(integration.pk).in_force
+        locked_integration = locks.lock_integration(integration.pk)
+        base, current = locked_integration.in_force, locked_integration.current
         assert base is not None
         revisions.require_fresh(base, seen.etag)
         new_keys = [warning.key for warning in preview(base, record, by=by).new_warnings]
         if not set(new_keys) <= set(seen.warning_keys):
             raise Conflict("This change has new warnings.", "Read them, say why in the note, and send it again.")
+        if current and current.pk == seen.draft_id:
+            shelving.put_aside(current, by=by, makes_room=True)
         draft = revisions.start_draft(integration, by=by)
         draft = revisions.replace(draft.integration, draft, record, by=by)
         justifications = _get_approval(base).justifications | dict.fromkeys(new_keys, note)

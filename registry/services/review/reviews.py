@@ -33,7 +33,7 @@ from registry.services.authoring import descriptions, review_dates, revisions, v
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import checked_versions, promotions, standing_results
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.notifications import review_notices
+from registry.services.notifications import draft_notices, review_notices
 from registry.services.review import deprecations, grouping, pending, submitting, threads
 from registry.services.validation import clean_text
 from registry.services.withholding import guards
@@ -291,6 +291,8 @@ def sign_confirmed(
         review_notices.notify_approved(review, held_environments=forecast.held_environments)
     grouping.announce_end(change_set_id)
     pending.hand_back(revision)
+    if previous is not None:
+        draft_notices.notify_can_return(integration)
     return sign_off
 
 

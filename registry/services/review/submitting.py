@@ -86,7 +86,7 @@ def submit(
     review = Review.objects.create(
         integration=integration,
         revision=locked_draft,
-        round=locked_draft.reviews.count() + 1,
+        round=Review.objects.rounds_of(locked_draft).count() + 1,
         version=locked_draft.version,
         document=locked_draft.document,
         format=locked_draft.format,

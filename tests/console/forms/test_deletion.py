@@ -35,6 +35,7 @@ STAYING = {
     "only approved versions have it": "Integration.in_force Revision.based_on Release.revision Rollout.revision "
     "ScheduledRelease.revision LivePeriod.revision "
     "ReleasedVersion.revision LivePeriod.integration ReleasedVersion.integration",
+    "only exists beside an approved version": "ShelvedDraft.revision",
     "its releases block": "LivePeriod.environment ReleasedVersion.environment",
     "only the reference is cleared": "IndexedParty.system Integration.current",
 }

@@ -174,10 +174,30 @@ def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann:
 
 
 @pytest.mark.slow
-def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
+def test_a_review_leaves_no_form_but_names_the_ways(approved: Integration, ann: Person) -> None:
+    client = sign_in(ann)
+    stale = fill(client, {"retry.max_retries": "1"})
+    client.post(CHANGE, fill(client, FASTER))
+    page = client.get(CHANGE)
+    assert "1 of 5 signatures" in text(page) and 'name="retry.max_retries"' not in page.text
+    response = client.post(CHANGE, stale)
+    assert (response.status_code, "You typed “1”" in text(response)) == (409, True)
+
+
+@pytest.mark.slow
+def test_nothing_is_added_to_a_draft_that_renamed_the_contract(approved: Integration, ann: Person) -> None:
+    client, draft = sign_in(ann), revisions.start_draft(approved, by=ann)
+    contracts = [draft.document["contracts"][0] | {"name": "charges-api"}]
+    revisions.save(draft, draft.document | {"contracts": contracts}, by=ann, if_match=draft.etag)
+    page = text(client.post(CHANGE, fill(client, FASTER | {"add": "1"})))
+    assert "renamed or removed" in page and "Add to the draft" not in page
+
+
+@pytest.mark.slow
+def test_beside_a_draft_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
     ann.groups.add(landscape.get_group("on-call"))
     client, override = sign_in(ann), f"{LIVE}override/?environment=production"
-    client.post(CHANGE, fill(client, FASTER))
+    revisions.start_draft(approved, by=ann)
     assert "Override for now" in text(client.get(CHANGE))
     page = client.post(override, fill(client, {"retry.max_retries": "1", "preview": "1"}))
     client.post(override, form(page) | {"reason": "It can't wait"})

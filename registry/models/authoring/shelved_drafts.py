@@ -1,0 +1,33 @@
+"""Drafts that are put aside, so that another change can be signed first."""
+
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+
+from ..accounts.people import Person
+from .revisions import Revision
+
+
+class ShelvedDraft(models.Model):
+    """Its version has the state `discarded`, which released programs know. It returns as a new version."""
+
+    revision = models.OneToOneField(Revision, on_delete=models.PROTECT, related_name="+")
+    editor_ids = ArrayField(models.BigIntegerField())
+    """In place of its contributions, which would keep these people from approving the other change."""
+    shelved_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    shelved_at = models.DateTimeField()
+
+    class Meta:
+        ordering = ("id",)
+
+
+class ShelvedDescription(models.Model):
+    """An API description of such a draft. As a `Description`, later versions would inherit it."""
+
+    draft = models.ForeignKey(ShelvedDraft, on_delete=models.CASCADE, related_name="descriptions")
+    name = models.CharField(max_length=100)
+    is_removed = models.BooleanField()
+    sha256 = models.CharField(max_length=64)
+    content = models.BinaryField()
+    saved_at = models.DateTimeField()
+    other_columns = models.JSONField()
+    entries = models.JSONField()

@@ -1,0 +1,63 @@
+"""Puts a draft aside, so that another change can be signed first."""
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry.access import permissions
+from registry.models import Integration, Person, Revision, ShelvedDraft
+from registry.services import locks
+from registry.services.audit import events
+from registry.services.authoring import corrections, revisions, shelved_descriptions
+from registry.services.notifications import draft_notices
+from registry.support.errors import Conflict
+
+MAX_SHELVED = 20
+
+
+@transaction.atomic
+def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> ShelvedDraft:
+    """Make the version in force the newest again. With `makes_room`, the caller opens the next version at once."""
+    permissions.require_writer(by, draft.integration)
+    if locks.lock_integration(draft.integration_id).current_id != draft.pk:
+        raise Conflict("That draft is no longer open.", "Check what is open now, and try again.")
+    integration, draft = locks.lock_revision(draft.pk)
+    revisions.require_open(integration, draft)
+    if integration.in_force is None:
+        raise Conflict("This draft is the only version.", "Make your change in it.")
+    if ShelvedDraft.objects.filter(revision__integration=integration).count() >= MAX_SHELVED:
+        raise Conflict("There are too many drafts put aside.", "Discard one of them under Changes.")
+    if not makes_room:
+        draft_notices.notify_can_return(integration)
+    editor_ids = list(draft.contributions.values_list("person", flat=True))
+    shelved = ShelvedDraft.objects.create(
+        revision=draft, editor_ids=editor_ids, shelved_by=by, shelved_at=timezone.now()
+    )
+    draft.contributions.all().delete()
+    shelved_descriptions.store(shelved)
+    draft_notices.notify_put_aside(shelved)
+    corrections.close_draft(integration, draft, "revision.put_aside", by=by, keeps_text=True)
+    return shelved
+
+
+@transaction.atomic
+def discard(shelved: ShelvedDraft, *, by: Person) -> None:
+    """Give up a draft that was put aside. Its text stays, as a discarded version."""
+    integration, shelved = lock(shelved, by=by)
+    draft = shelved.revision
+    revisions.copy_shelved_editors(draft, draft)
+    draft_notices.notify_discarded(draft, by=by)
+    draft_notices.close(shelved)
+    shelved.delete()
+    details = {"version": draft.version, "content_hash": draft.content_hash}
+    events.record(
+        "revision.discarded", by=by, integration=integration, subject=revisions.format_subject(draft), data=details
+    )
+
+
+def lock(shelved: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
+    permissions.require_writer(by, shelved.revision.integration)
+    integration = locks.lock_integration(shelved.revision.integration_id)
+    stored = ShelvedDraft.objects.filter(pk=shelved.pk).select_related("revision").first()
+    if stored is None:
+        raise Conflict("This draft is no longer put aside.", "See what happened under Changes.")
+    return integration, stored

@@ -1,0 +1,64 @@
+"""Notices to the editors of a draft that is put aside or discarded."""
+
+from collections.abc import Iterable
+
+from django.utils import timezone
+
+from registry.access import scoping
+from registry.models import Integration, Notice, Person, Revision, ShelvedDraft
+from registry.services.notifications.notices import notify
+from registry.support.page_paths import build_path
+
+
+def notify_put_aside(shelved: ShelvedDraft) -> None:
+    draft, by = shelved.revision, shelved.shelved_by
+    notify(
+        _load_editors(draft, shelved.editor_ids) - {by},
+        "draft.put_aside",
+        f"Draft put aside: {draft.integration.name} {draft.version}",
+        f"{by.name} put your draft aside. Its changes and comments are kept until you take it up again.",
+        _build_url(shelved),
+    )
+
+
+def notify_can_return(integration: Integration) -> None:
+    """For the moment at which the integration's open version ends."""
+    if integration.state == Integration.State.RETIRED:
+        return
+    shelved_drafts = ShelvedDraft.objects.filter(revision__integration=integration)
+    for shelved in shelved_drafts.select_related("revision__integration").defer("revision__document"):
+        close(shelved)
+        notify(
+            _load_editors(shelved.revision, shelved.editor_ids),
+            "draft.can_return",
+            f"Your draft can return: {integration.name} {shelved.revision.version}",
+            "No other version is open now. Take up your draft to merge its changes into the newest version.",
+            _build_url(shelved),
+        )
+
+
+def notify_discarded(draft: Revision, *, by: Person) -> None:
+    notify(
+        _load_editors(draft, draft.contributions.values_list("person", flat=True)) - {by},
+        "draft.discarded",
+        f"Draft discarded: {draft.integration.name} {draft.version}",
+        f"{by.name} discarded a draft that you worked on.",
+        build_path("changes", draft.integration.slug),
+    )
+
+
+def close(shelved: ShelvedDraft) -> None:
+    """Mark the notices that this draft can return as read."""
+    people = [shelved.revision.created_by_id, *shelved.editor_ids]
+    with scoping.lift_limits():
+        notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(shelved))
+        notices.filter(read_at=None).update(read_at=timezone.now())
+
+
+def _load_editors(draft: Revision, editor_ids: Iterable[int]) -> set[Person]:
+    with scoping.lift_limits():
+        return set(Person.objects.filter(pk__in=[draft.created_by_id, *editor_ids]))
+
+
+def _build_url(shelved: ShelvedDraft) -> str:
+    return build_path("take-up", shelved.revision.integration.slug, shelved.pk)
