@@ -35,13 +35,15 @@ def hand_back(typed: TypedText, reason: Reason, message: str) -> UnsavedText:
 
 
 def _may_add_row(work: Workspace, typed: TypedText) -> bool:
-    """A row that was emptied in this window is still on its page. One that a colleague has deleted stays deleted."""
+    """A row that was emptied in this window is still on its page. A deleted one stays deleted."""
     if typed.place.startswith("overview.custom_fields."):
         return True
-    deletion = draft_history.find_last_edit(work.revision, typed.place.rpartition(".")[0])
+    row_place = typed.place.rpartition(".")[0]
+    deletion = draft_history.find_last_edit(work.revision, row_place)
     if deletion is None:
         return typed.is_new_row
-    return work.is_from_this_window(deletion) and deletion.kind == DraftEdit.Kind.EDIT
+    was_emptied = deletion.kind == DraftEdit.Kind.EDIT and deletion.place != row_place
+    return was_emptied and work.is_from_this_window(deletion)
 
 
 def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:

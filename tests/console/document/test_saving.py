@@ -270,3 +270,12 @@ def test_oversized_form_returns_413_with_a_message(draft, ann, url):
         response = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
         assert (response.status_code, response["Content-Type"]) == (413, "text/plain")
     assert load_revision().etag == draft.etag
+
+
+def test_text_for_ones_own_deleted_row_makes_no_row_of_one_cell(draft, ann):
+    """A page that is reloaded while the deletion is on its way still shows the row."""
+    window = Window(sign_in(ann))
+    window.press("delete", "contracts.0.errors.1")
+    [unsaved] = window.type("contracts.0.errors.1.code", "LATE")["unsaved"]
+    assert (unsaved["reason"], unsaved["text"]) == ("gone", "LATE")
+    assert len(load_revision().record.contracts[0].errors) == 4
