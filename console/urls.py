@@ -353,6 +353,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/live/override/picture/", overrides.picture, "override-picture"),
     protected_path("integrations/<plain:slug>/live/override/", buttons.NEW_OVERRIDE, "override-new"),
     protected_path("integrations/<plain:slug>/live/overrides/<int:key>/", buttons.OVERRIDE, "override"),
+    protected_path("integrations/<plain:slug>/live/overrides/<int:key>/extend/", overrides.extend, "override-extend"),
     protected_path("integrations/<plain:slug>/libraries/", dialects.libraries, "dialects"),
     protected_path("integrations/<plain:slug>/libraries/<str:name>/", dialects.libraries, "dialect"),
     protected_path("integrations/<plain:slug>/libraries/<str:name>/file/", dialects.download, "dialect-file"),

@@ -221,6 +221,7 @@ keep_time = define(
     overrides.expire_due,
     schedules.release_due,
     rollouts.watch,
+    overrides.remind_due,
     delegations.announce_started,
 )
 recheck = define(

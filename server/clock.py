@@ -33,6 +33,7 @@ def tick() -> None:
         overrides.expire_due()
         schedules.release_due()
         rollouts.watch()
+        overrides.remind_due()
     except DatabaseError as error:
         log.warning("overrides and scheduled releases wait for the database: %s", error)
     finally:

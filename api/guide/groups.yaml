@@ -78,12 +78,17 @@
     list_served_settings: List what is served, and the running overrides
     begin_override: Start an override
     list_overrides: List an integration's overrides
+    extend_override: Extend an override
     end_override: End an override
     get_board: Get an integration's status in each environment
     list_releases: List releases
     get_release_plan: Preview a release, rollback or override
     can_release: Check whether a version can be released
     promote_release: Promote a version
+    publish_release: Publish a version
+    schedule_release: Schedule a release
+    get_schedule: Get a scheduled release
+    cancel_schedule: Cancel a scheduled release
     roll_back: Roll back to an earlier release
     list_rollouts: List rollouts
     start_rollout: Start a rollout

@@ -17,6 +17,7 @@ PATH_HELP = {
     "dead-letters/{key}": "The `id` of the source.",
     "letters/{key}": "The `id` of the dead letter.",
     "machine-tokens/{key}": "The `id` of the token.",
+    "schedules/{key}": "The `id` of the scheduled release.",
     "overrides/{key}": "The `id` of the override.",
     "redrives/{key}": "The `id` of the redrive.",
     "rollouts/{key}": "The `id` of the rollout.",

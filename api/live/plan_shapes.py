@@ -67,9 +67,11 @@ class ReleasePlan(Shape):
     revision: str | None
     """The version that the step is about. An approval only gets its number with the last signature."""
     makes_release: bool
-    """False if the step is refused, or if an approval doesn't reach this environment."""
+    """False if the step is refused or is about a schedule, or if an approval doesn't reach this environment."""
     settings: PlannedSettings
     """What is served afterwards. After the start of a rollout, these are the settings of the other instances."""
+    settings_when_due: PlannedSettings | None = None
+    """What a schedule would serve. Null if it can't run as things stand."""
     override_expires_at: datetime | None
     """When the override ends that applies afterwards."""
     ends: list[PlannedEnding]

@@ -1,7 +1,10 @@
-"""What a promotion, a rollback, a rollout or an override would do, for scripts."""
+"""What a release, a schedule, a rollout or an override would do, for scripts."""
 
+from datetime import datetime
 from typing import Any
 
+from django.utils import timezone
+from pydantic import TypeAdapter, ValidationError
 from rest_framework.request import Request
 from rest_framework.response import Response
 
@@ -12,36 +15,42 @@ from api.live.releases import get_approved_version, get_environment, get_release
 from api.live.shapes import TracingSettings
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
+from api.shapes import Timestamp
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
 from registry.models import Environment, Integration
 from registry.services.change_sets.remnants import describe_fellow_records
-from registry.services.live import overrides, rollouts
+from registry.services.live import overrides, rollouts, schedules
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.loading import load_state, make_plans
 from registry.services.live.plans.notes import describe_objection, list_notes
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, RolloutOptions, State, Step
+from registry.services.validation import Validator
 from registry.support.errors import Conflict
 
 ARGUMENTS = {
     Action.PROMOTE: ("revision",),
     Action.PUBLISH: ("revision",),
     Action.ROLL_BACK: ("to",),
+    Action.SCHEDULE: ("revision", "due_at"),
+    Action.CANCEL_SCHEDULE: (),
     Action.START_ROLLOUT: ("revision",),
     Action.COMPLETE_ROLLOUT: (),
     Action.ROLL_BACK_ROLLOUT: (),
     Action.BEGIN_OVERRIDE: ("patch", "minutes"),
+    Action.EXTEND_OVERRIDE: ("minutes",),
     Action.END_OVERRIDE: (),
     Action.APPROVE: (),
 }
 PARAMETERS = (
     query_parameter("environment", "The slug of the environment. Required."),
     query_parameter("action", "The step. Default: promote.", tuple(action.value for action in ARGUMENTS)),
-    query_parameter("revision", "An approved version, for publish and start_rollout, and optionally for promote."),
+    query_parameter("revision", "An approved version, for publish, schedule and start_rollout. Optional for promote."),
     query_parameter("to", "For roll_back: the number of the older release."),
+    query_parameter("due_at", "For schedule: a time with its zone, such as 2030-03-01T06:00:00Z."),
     query_parameter("patch", "For begin_override: its patch, as JSON."),
-    query_parameter("minutes", "For begin_override: how long it lasts. Default: 60."),
+    query_parameter("minutes", "For begin_override and extend_override: how long it lasts from now. Default: 60."),
 )
 MAX_RELEASE_NUMBER = 10**18
 
@@ -80,18 +89,32 @@ def _plan_approval(integration: Integration, environment: Environment) -> Plan:
 
 
 def _build_step(state: State, action: Action, environment: Environment, params: dict[str, str]) -> Step:
-    if action == Action.BEGIN_OVERRIDE:
+    if action in (Action.BEGIN_OVERRIDE, Action.EXTEND_OVERRIDE):
         minutes = _parse_number("minutes", params["minutes"] or str(DEFAULT_OVERRIDE_MINUTES), overrides.MAX_MINUTES)
-        return Step(action=action, environment=environment, patch=_parse_patch(params["patch"]), minutes=minutes)
+        patch = _parse_patch(params["patch"]) if action == Action.BEGIN_OVERRIDE else None
+        return Step(action=action, environment=environment, patch=patch, minutes=minutes)
     revision = None
     if action == Action.ROLL_BACK:
         number = _parse_number("to", params["to"], MAX_RELEASE_NUMBER)
         revision = get_release(state.integration, environment, number).revision
-    elif params["revision"] or action in (Action.PUBLISH, Action.START_ROLLOUT):
+    elif params["revision"] or action in (Action.PUBLISH, Action.SCHEDULE, Action.START_ROLLOUT):
         revision = get_approved_version(state.integration, params["revision"])
     if revision and action == Action.START_ROLLOUT:
         return rollouts.build_start(state, revision, environment, RolloutOptions())
-    return Step(action=action, environment=environment, revision=revision)
+    due_at = _parse_due_at(params["due_at"]) if action == Action.SCHEDULE else None
+    return Step(action=action, environment=environment, revision=revision, due_at=due_at)
+
+
+def _parse_due_at(text: str) -> datetime:
+    try:
+        due_at: datetime = TypeAdapter(Timestamp).validate_python(text)
+    except ValidationError:
+        fix = "Write it like 2030-03-01T06:00:00Z. In a query, a plus sign is %2B."
+        raise ApiError("invalid", errors=[Problem("due_at", "is missing, or is not a time with a zone", fix)]) from None
+    validator = Validator()
+    due_at = schedules.clean_due_at(validator, due_at, timezone.now())
+    validator.raise_if_invalid()
+    return due_at
 
 
 def _parse_number(name: str, text: str, limit: int) -> int:
@@ -147,4 +170,5 @@ def _serialize_plan(plan: Plan) -> dict[str, Any]:
         undone_rollbacks=rollbacks,
         notes=list(map(str, list_notes(plan) + describe_fellow_records(plan))),
     )
-    return shape.model_dump(mode="json") | {"settings": plan.settings}
+    when_due = plan.when_due.settings if plan.when_due and plan.when_due.makes_release else None
+    return shape.model_dump(mode="json") | {"settings": plan.settings, "settings_when_due": when_due}

@@ -79,6 +79,28 @@ class Promote(Endpoint):
         return build_json_response(serialize_release(release), status=201)
 
 
+class Publish(Endpoint):
+    @describe(shapes.Release, *PROBLEMS, status=201, request=shapes.Publication, operation_id="publish_release")
+    def post(self, request: Request, slug: str) -> Response:
+        """Release an approved version, for example again after a rollback. Approvers only.
+
+        An environment that uses promotion only takes a version that has been live in the previous one.
+        """
+        by = get_person(request)
+        owner = get_integration(slug)
+        permissions.require_releaser(by)
+        body = bodies.parse_body(request, shapes.Publication)
+        release = releases.publish(
+            get_approved_version(owner, body.revision),
+            get_environment(body.environment),
+            by=by,
+            reason=body.reason,
+            seen_release=body.seen,
+            seen_plan=to_confirmed(body.plan),
+        )
+        return build_json_response(serialize_release(release), status=201)
+
+
 class OverrideList(Endpoint):
     @describe(shapes.Overrides, "not-found", operation_id="list_overrides")
     def get(self, request: Request, slug: str) -> shapes.Overrides:
@@ -110,6 +132,23 @@ class OverrideList(Endpoint):
             seen_plan=to_confirmed(body.plan),
         )
         return build_json_response(serialize_override(override), status=201)
+
+
+class ExtendOverride(Endpoint):
+    @describe(shapes.Override, *PROBLEMS, status=201, request=shapes.OverrideExtension, operation_id="extend_override")
+    def post(self, request: Request, slug: str, key: int) -> Response:
+        """Keep an override's values for up to eight hours from now, without a gap. On-call engineers only.
+
+        The response is the override that takes over. Use its new `id` to end it, or to extend it again.
+        """
+        by = get_person(request)
+        override = get_object_or_404(Override, integration__slug=slug, pk=key)
+        permissions.require_overrider(by)
+        body = bodies.parse_body(request, shapes.OverrideExtension)
+        extension = overrides.extend(
+            override, by=by, minutes=body.minutes, reason=body.reason, seen_plan=to_confirmed(body.plan)
+        )
+        return build_json_response(serialize_override(extension), status=201)
 
 
 class EndOverride(Endpoint):
@@ -200,6 +239,7 @@ def serialize_override(row: Override) -> shapes.Override:
         row,
         id=row.pk,
         environment=row.environment.slug,
+        original=row.original_id,
         begun_by=row.begun_by.username,
         ended_by=row.ended_by.username if row.ended_by else None,
         reviewed_by=row.reviewed_by.username if row.reviewed_by else None,
@@ -208,5 +248,9 @@ def serialize_override(row: Override) -> shapes.Override:
 
 def serialize_scheduled(row: ScheduledRelease) -> shapes.Scheduled:
     return shapes.Scheduled(
-        revision=row.revision.version, due_at=row.due_at, reason=row.reason, scheduled_by=row.scheduled_by.username
+        id=row.pk,
+        revision=row.revision.version,
+        due_at=row.due_at,
+        reason=row.reason,
+        scheduled_by=row.scheduled_by.username,
     )

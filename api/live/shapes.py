@@ -5,7 +5,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
-from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
+from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Timestamp, Uptake
 from registry.design.record.contracts import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.design.record.topics import MessageRetry
@@ -315,7 +315,7 @@ class Release(Shape):
     override: int | None
     """The override that is included."""
     override_patch: dict[str, Any] | None = None
-    """What remains of the override's patch, if a part of it didn't fit a version."""
+    """What remains of the override's patch, if a part of it didn't fit a version, or an operation was renamed."""
     released_by: str
     """The username of the person who released it, or who scheduled it."""
     released_at: datetime
@@ -364,6 +364,37 @@ class Promotion(PlannedStep):
     """The number of the current release there, or 0 if there is none. If it has changed, the response is 409."""
 
 
+class VersionStep(PlannedStep):
+    """A request about a version in an environment."""
+
+    environment: Text
+    """The slug of the environment."""
+    revision: str = Field(pattern=r"^[0-9]{1,4}\.[0-9]{1,4}$", examples=["1.2"])
+    """An approved version."""
+    reason: Reason = ""
+    """The reason, if any."""
+    seen: SeenRelease
+    """The number of the current release there, or 0 if there is none. If it has changed, the response is 409."""
+
+
+class Publication(VersionStep):
+    """A version to release now."""
+
+
+class NewSchedule(VersionStep):
+    """A version to release later."""
+
+    due_at: Timestamp = Field(strict=False)
+    """When to release it: a time with its zone, within 92 days."""
+
+
+class EndOfSchedule(PlannedStep):
+    """A request to cancel a scheduled release."""
+
+    note: Reason = ""
+    """An optional comment."""
+
+
 class NewOverride(PlannedStep):
     """Temporary policy values."""
 
@@ -379,6 +410,15 @@ class NewOverride(PlannedStep):
     """The duration, up to 480 minutes."""
     seen: SeenRelease
     """The number of the current release, as you know it. If it has changed, the response is 409."""
+
+
+class OverrideExtension(PlannedStep):
+    """A request to keep an override's values for longer."""
+
+    minutes: int = Field(default=60, strict=True)
+    """How long it lasts from now, up to 480 minutes. It has to end at least a minute later than before."""
+    reason: Reason = ""
+    """Why. Default: the override's reason."""
 
 
 class EndOfOverride(PlannedStep):
@@ -405,6 +445,8 @@ class Override(Shape):
     """When it started."""
     expires_at: datetime
     """When it ends automatically."""
+    original: int | None = None
+    """For an extension, the ID of the first override of its chain."""
     ended_at: datetime | None
     """When it ended. Null while it is active."""
     ended_by: str | None
@@ -508,6 +550,8 @@ class Rollouts(Shape):
 class Scheduled(Shape):
     """A scheduled release."""
 
+    id: int
+    """The ID of the schedule."""
     revision: str
     """The version that will be released."""
     due_at: datetime
@@ -516,6 +560,19 @@ class Scheduled(Shape):
     """The reason, if one was given."""
     scheduled_by: str
     """The username of the person who scheduled it."""
+
+
+class Schedule(Scheduled):
+    """A scheduled release, and what became of it."""
+
+    environment: str
+    """The slug of the environment."""
+    state: Literal["waiting", "released", "cancelled", "refused"]
+    """Whether it is waiting, or how it ended."""
+    outcome_note: str
+    """Why it was cancelled or refused."""
+    release: int | None
+    """The number of the release that it made."""
 
 
 class BoardLine(Shape):

@@ -158,7 +158,7 @@ def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Itera
         return ReleaseInEnvironment(release, release.pk == live_key, live_number)
 
     releases = releases.with_actor().select_related("revision", "released_by", "environment", "rollout__revision")
-    releases = releases.defer("body", "revision__document", "rollout__revision__document")
+    releases = releases.select_related("override").defer("body", "revision__document", "rollout__revision__document")
     ended_with_it = {
         "integration": integration,
         "environment": OuterRef("environment"),

@@ -226,6 +226,8 @@ def _list_marks(integration: Integration, environment: Environment, since: datet
 
 
 def _label_release(release: Release) -> str:
+    if release.is_extension:
+        return f"Override extended: {release.reason}"
     if release.override and release.kind == Release.Kind.OVERRIDDEN:
         return f"Override: {release.override.reason}"
     if release.kind == Release.Kind.ROLLED_BACK:

@@ -137,10 +137,10 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
 
 
 def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRow]:
-    ended = Override.objects.to_review().order_by("ended_at")
+    ended = Override.objects.to_review().with_own(by).order_by("ended_at")
     if not works_alone:
-        ended = ended.exclude(begun_by=by)
-    overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))
+        ended = ended.filter(Q(is_own=False))
+    overrides = load_only(ended, "ended_at", "reason", "original", *OVERRIDE_FIELDS, *list_name_fields("begun_by"))
     rows = problem_rows.describe_overrides(shorten(overrides, MAX_ROWS, "tasks"), by)
     return (replace(row, urgency=DUE) for row in rows)
 

@@ -1,7 +1,8 @@
-"""Overrides: the forms that start one, and the page on which it is ended and reviewed."""
+"""Overrides: the forms that start and extend one, and the page on which it is ended and reviewed."""
 
 import math
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from django import forms
@@ -34,6 +35,7 @@ from registry.models.monitoring import minutes as reported_minutes
 from registry.services.live import board, overrides, releases
 from registry.services.live.plans.loading import load_plan, load_state, make_plans
 from registry.services.live.plans.notes import describe_override_end
+from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.state import (
     DEFAULT_OVERRIDE_MINUTES,
     Action,
@@ -85,6 +87,17 @@ class OverrideForm(ReasonForm):
     plan = TextField()
 
 
+class ExtensionForm(forms.Form):
+    minutes = forms.IntegerField(label="How long from now")
+    reason = forms.CharField(max_length=500)
+    plan = forms.CharField(required=False, widget=forms.HiddenInput)
+
+    def __init__(self, posted: Any, reason: str, plans: list[Plan]) -> None:
+        super().__init__(posted, initial={"reason": reason, "minutes": DEFAULT_OVERRIDE_MINUTES})
+        choices = [(plan.step.minutes, describe_override_end(plan)) for plan in plans]
+        self.fields["minutes"].widget = forms.Select({"autofocus": True}, choices)
+
+
 class EndForm(NoteForm):
     plan = TextField()
     to_live = FlagField()
@@ -92,13 +105,19 @@ class EndForm(NoteForm):
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def begin(request: PageRequest, slug: str) -> HttpResponse:
-    """Start an override with the values that were changed in the form, or add them to the running one."""
+    """Start an override with the values that were changed in the form, or add them to the running one.
+
+    Without a changed value, the form extends the running one.
+    """
     integration, before = _find_release(request, slug)
     if request.method != "POST":
         return _render_form(request, integration, before)
     typed = OverrideForm.read(request)
+    form = _build_form(request, before)
     try:
-        patch = _build_form(request, before).require_patch()
+        if before.override and not form.parse_patch():
+            return _extend(request, before.override, typed)
+        patch = form.require_patch()
         new_override = overrides.begin(
             integration,
             before.environment,
@@ -257,6 +276,48 @@ def _handle_emergency(
     )
 
 
+@require_http_methods(["GET", "HEAD", "POST"])
+def extend(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    named_override = _get_override(slug, key)
+    permissions.require_overrider(get_user(request))
+    integration, environment = subject.find(slug), named_override.environment
+    state = load_state(integration)
+    running = state.environments[environment.pk].override
+    if running != named_override:
+        is_extended = running and running.chain_key == named_override.chain_key
+        messages.warning(request, f"This override has already {'been extended' if is_extended else 'ended'}.")
+        return redirect("override", slug, key)
+    step = Step(action=Action.EXTEND_OVERRIDE, environment=environment)
+    plans = make_plans([(state, replace(step, minutes=length)) for length in DURATIONS_MINUTES])
+    possible = [plan for plan in plans if plan.objection is None]
+    if not possible:
+        assert plans[-1].objection is not None
+        messages.warning(request, plans[-1].objection.message)
+        return redirect("override", slug, key)
+    page = {
+        "title": f"Extend the override in {environment.name}",
+        "plan": possible[-1],
+        "button": "Extend",
+        "crumb": form_pages.Link(
+            integration.name, reverse("live", args=[slug], query={"environment": environment.slug})
+        ),
+    }
+    return form_pages.handle(
+        request,
+        "console/live/quick_override.html",
+        lambda posted: ExtensionForm(posted, named_override.reason, possible),
+        lambda cleaned: _extend(request, named_override, cleaned),
+        lambda: page,
+    )
+
+
+def _extend(request: PageRequest, running: Override, typed: form_pages.FormData) -> HttpResponse:
+    extension = overrides.extend(
+        running, by=get_user(request), minutes=typed["minutes"], reason=typed["reason"], seen_plan=typed["plan"]
+    )
+    return _confirm(request, extension, f"The override in {running.environment.name} is extended")
+
+
 def _confirm(request: PageRequest, override: Override, done: str) -> HttpResponse:
     messages.success(request, f"{done} until {override.expires_at:%H:%M} UTC; then the design is served again.")
     warn_without_instances(request, override.integration, override.environment)
@@ -265,7 +326,7 @@ def _confirm(request: PageRequest, override: Override, done: str) -> HttpRespons
 
 @require_safe
 def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Show what an override changes, who started it and why."""
+    """Show what an override changes, who started and extended it, and why."""
     return _render_page(request, slug, _get_override(slug, key))
 
 
@@ -296,22 +357,30 @@ def review(request: PageRequest, slug: str, key: int) -> HttpResponse:
 
 
 def _get_override(slug: str, key: int) -> Override:
-    related = ("begun_by", "ended_by", "reviewed_by", "environment")
-    return get_object_or_404(Override.objects.select_related(*related), integration__slug=slug, pk=key)
+    return get_object_or_404(Override.objects.select_related("environment"), integration__slug=slug, pk=key)
 
 
 def _render_page(
-    request: PageRequest, slug: str, current_override: Override, refusal: DomainError | None = None
+    request: PageRequest, slug: str, named_override: Override, refusal: DomainError | None = None
 ) -> HttpResponse:
     by = get_user(request)
     integration = subject.find(slug)
-    own_releases = current_override.releases.select_related("revision", "override", "environment").defer("body")
-    first, *later = own_releases.order_by("number")
+    periods = Override.objects.in_chain_of(named_override)
+    chain = list(periods.select_related("begun_by", "ended_by", "reviewed_by", "environment"))
+    current_override = chain[-1]
+    own_releases = Release.objects.filter(override__in=chain).select_related("revision", "override", "environment")
+    first, *later = own_releases.defer("body").order_by("number")
     compared = later[-1] if later and current_override.is_running else first
     diff = compare_releases(Release(environment=current_override.environment, revision=compared.revision), compared)
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "override": current_override,
         "first": first,
+        "original": chain[0],
+        "extensions": chain[1:],
+        "has_lost_values": current_override.is_running and any(release.has_partial_override for release in later),
+        "may_extend": current_override.is_running
+        and integration.state != Integration.State.RETIRED
+        and permissions.may_override(by),
         "compared": compared,
         "difference": diff,
         "comparison": diff.comparison,

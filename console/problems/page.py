@@ -133,7 +133,9 @@ class Sources:
         return self._cut([*unread_rows, *rows.describe_dead_letters(waiting)])
 
     def read_overrides(self) -> Results:
-        overrides = Override.objects.select_related("integration", "environment", "begun_by")
+        overrides = (
+            Override.objects.not_extended().with_own(self.by).select_related("integration", "environment", "begun_by")
+        )
         describe = partial(rows.describe_overrides, by=self.by)
         return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", describe)
 

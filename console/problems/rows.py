@@ -135,7 +135,7 @@ def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Ac
     may_review: dict[bool, bool] = {}
     for override in overrides:
         has_ended = override.ended_at is not None
-        is_own = override.begun_by_id == by.pk
+        is_own = vars(override)["is_own"]
         if has_ended and is_own not in may_review:
             may_review[is_own] = permissions.may_review_override(by, override)
         yield ActionRow(

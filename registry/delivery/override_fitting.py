@@ -1,13 +1,47 @@
 """Carries an override over to another version, contract by contract. Pure functions."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any
 
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Contract
+from registry.design.record.contracts import Contract, Operation
 from registry.design.record.findings import InvalidRecord
+from registry.design.record.operation_policies import format_pattern, list_own_policies
 
 from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect
+
+
+def follow_operations(old: DesignRecord, new: DesignRecord, patch: Patch) -> dict[str, Any]:
+    """Return the patch with the new names of its operations. Clients know an operation by its method and path."""
+    old_contracts = {contract.name: contract for contract in old.contracts}
+    contracts = dict(patch["contracts"])
+    for contract in new.contracts:
+        parts = contracts.get(contract.name, {})
+        if "operations" not in parts or contract.name not in old_contracts:
+            continue
+        new_names = _match_operations(old_contracts[contract.name], contract)
+        operations = {new_names.get(name, name): values for name, values in parts["operations"].items()}
+        # If two would get one name, each keeps its own, so that `fit_override` reports what ends.
+        if len(operations) == len(parts["operations"]):
+            contracts[contract.name] = parts | {"operations": operations}
+    return {"contracts": contracts}
+
+
+def _match_operations(old: Contract, new: Contract) -> dict[str | None, str | None]:
+    names_by_route = defaultdict(list)
+    for operation, policy in list_own_policies(new):
+        names_by_route[_identify_route(operation)].append(policy.operation)
+    new_names = {}
+    for operation, policy in list_own_policies(old):
+        names = names_by_route[_identify_route(operation)]
+        if operation.path and len(names) == 1:
+            new_names[policy.operation] = names[0]
+    return new_names
+
+
+def _identify_route(operation: Operation) -> tuple[str | None, str]:
+    return operation.method, format_pattern(operation)
 
 
 def fit_override(
@@ -24,6 +58,9 @@ def fit_override(
         if name not in contracts:
             misfits[name] = f"There is no contract {name}."
             continue
+        own_policies = {policy.operation for policy in contracts[name].policy.operations}
+        if lost := sorted(parts.get("operations", {}).keys() - own_policies):
+            misfits[name] = " ".join(f"{name} no longer has settings for the operation {key}." for key in lost)
         for candidate in _iter_candidates(contracts[name], parts):
             fitting = overlay.patch["contracts"] if overlay else {}
             try:

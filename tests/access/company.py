@@ -201,6 +201,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
             "overrides/key": override.pk,
             "rollouts/key": rollout.pk,
             "scheduled/key": scheduled.pk,
+            "schedules/key": scheduled.pk,
             "release": integration.releases.filter(environment=environment).earliest("number").number,
             "digest": approved.content_hash,
             "contract": contract.name,

@@ -53,9 +53,14 @@ EXPECTED = {
     ("api-releases", "GET"):                    (401, 401, 403, 403, 200, 200),
     ("api-roll-back", "POST"):                  (401, 401, 403, 403, 403, 403),  # approvers only; see test_releases
     ("api-promote", "POST"):                    (401, 401, 403, 403, 403, 403),
+    ("api-publish", "POST"):                    (401, 401, 403, 403, 403, 403),
+    ("api-schedules", "POST"):                  (401, 401, 403, 403, 403, 403),
+    ("api-schedule", "GET"):                    (401, 401, 403, 403, 404, 404),
+    ("api-schedule-cancel", "POST"):            (401, 401, 403, 403, 404, 404),
     ("api-overrides", "GET"):                   (401, 401, 403, 403, 200, 200),
     ("api-overrides", "POST"):                  (401, 401, 403, 403, 403, 403),  # on-call only; see test_releases
     ("api-override-end", "POST"):               (401, 401, 403, 403, 404, 404),
+    ("api-override-extend", "POST"):            (401, 401, 403, 403, 404, 404),
     ("api-rollouts", "GET"):                    (401, 401, 403, 403, 200, 200),
     ("api-rollouts", "POST"):                   (401, 401, 403, 403, 403, 403),
     ("api-rollout", "GET"):                     (401, 401, 403, 403, 404, 404),

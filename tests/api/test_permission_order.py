@@ -19,6 +19,8 @@ BROKEN = "{" * 1_000
         ("post", f"{DETAIL}/revisions/draft/submit"),
         ("post", f"{DETAIL}/revisions/0.1/restore"),
         ("post", f"{DETAIL}/releases/roll-back"),
+        ("post", f"{DETAIL}/releases/publish"),
+        ("post", f"{DETAIL}/schedules"),
         ("post", f"{DETAIL}/releases/promote"),
         ("post", f"{DETAIL}/overrides"),
         ("post", f"{DETAIL}/rollouts"),

@@ -94,6 +94,23 @@ def test_override_is_started_and_ended_from_the_board(
     expect(page.get_by_text("has to review it")).to_be_visible()
 
 
+def test_override_is_extended(
+    visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
+) -> None:
+    page = visit("ops")
+    page.goto(LIVE)
+    page.get_by_label("In an outage: reason").fill("The bank is overloaded")
+    page.get_by_role("button", name="Stop retries").click()
+    page.get_by_role("link", name="Extend…").click()
+    path = urlsplit(page.url).path
+    assert list_layout_problems(page, path, "override-extend") == {}
+    page.get_by_label("How long from now").select_option("480")
+    page.get_by_role("button", name="Extend").click()
+    expect(page.get_by_text("The override in Production is extended until")).to_be_visible()
+    assert list_layout_problems(page, path.removesuffix("extend/"), "override-extended") == {}
+    expect(page.get_by_role("region", name="Extensions")).to_contain_text("The bank is overloaded")
+
+
 def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Browser, demo: None) -> None:
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()

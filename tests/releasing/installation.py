@@ -61,7 +61,7 @@ class Installation:
         self.calls: Counter[str] = Counter()
         self.plan: Any = None
         self.page: str | None = None
-        self.prefers_pages = False
+        self.prefers_pages = self.prefers_api = False
         self.wait("local", 0)
 
     def take(self, action, environment, **arguments):
@@ -142,7 +142,10 @@ class Installation:
         return self.open(by, "live/release", environment=environment, version=self.versions[version])
 
     def publish(self, environment, version, by):
-        self.read_plan("publish", environment, revision=self.versions[version])
+        target = {"environment": environment, "revision": self.versions[version]}
+        self.read_plan("publish", **target)
+        if self.prefers_api:
+            return self.post(by, "releases/publish", **target, plan=self.plan["digest"])
         return self.open_release(environment, version, by)()
 
     def promote(self, environment, version, by):
@@ -161,7 +164,20 @@ class Installation:
 
     def schedule(self, environment, version, minutes, by):
         due_at = self.now + timedelta(minutes=minutes)
+        if self.prefers_api:
+            target = {
+                "environment": environment,
+                "revision": self.versions[version],
+                "due_at": f"{due_at:%Y-%m-%dT%H:%M}:00Z",
+            }
+            self.read_plan("schedule", **target)
+            return self.post(by, "schedules", **target, plan=self.plan["digest"])
         return self.open_release(environment, version, by)(when="later", due_at=f"{due_at:%Y-%m-%dT%H:%M}")
+
+    def cancel_schedule(self, environment, by):
+        key = ScheduledRelease.objects.waiting().get(environment__slug=environment).pk
+        self.read_plan("cancel_schedule", environment)
+        return self.post(by, f"schedules/{key}/cancel", plan=self.plan["digest"])
 
     def start_rollout(self, environment, version, confirms, by):
         self.report(environment)
@@ -197,6 +213,13 @@ class Installation:
             return send(contract=contract, **REASON)
         send = self.open(by, "live/override", environment=environment, contract=contract)
         return send(**{"retry.attempt_timeout_ms": setting, "timeouts.read_ms": setting}, **REASON)
+
+    def extend_override(self, environment, minutes, by):
+        path = f"overrides/{Override.objects.running().get(environment__slug=environment).pk}/extend"
+        self.read_plan("extend_override", environment, minutes=minutes)
+        if self.prefers_pages and not self.plan["objection"]:
+            return self.open(by, f"live/{path}")(minutes=minutes)
+        return self.post(by, path, minutes=minutes, plan=self.plan["digest"])
 
     def end_override(self, environment, by):
         key = Override.objects.running().get(environment__slug=environment).pk
@@ -252,4 +275,5 @@ class Installation:
             self.report(environment)
         overrides.expire_due()
         schedules.release_due()
+        overrides.remind_due()
         rollouts.watch()

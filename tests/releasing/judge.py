@@ -74,7 +74,7 @@ class Judge:
             assert f"has no contract {name}" in page
         for name, version in outcome.undone:
             assert f"{self.installation.versions[version]} was rolled back in {name.title()}" in page
-        if action == "begin_override":
+        if action in ("begin_override", "extend_override"):
             assert "the override short" in page or not self.model.is_override_cut_short(environment)
             ends_at = self.installation.start + timedelta(seconds=self.model.read(environment)["override_ends_s"])
             assert any(f"until {ends_at + timedelta(seconds=slack):%H:%M} UTC" in page for slack in (0, 59))

@@ -257,6 +257,9 @@ class Model:
         self.warn(place, version)
         place.schedule = Work(by, self.now_s, due_s, version, confirmed=self.outcome.lost)
 
+    def cancel_schedule(self, place, by):
+        place.schedule = None
+
     def start_rollout(self, place, version, confirms, by):
         self.require(self.was_served_before(place, version), version != place.version)
         self.require(not place.rollout, not place.override)
@@ -287,6 +290,11 @@ class Model:
         self.note_blocking(place)
         self.end(place, "rollout")
         place.override = Work(by, self.now_s, due_s, values=merged)
+
+    def extend_override(self, place, minutes, by):
+        due_s = self.now_s + minutes * MINUTE
+        self.require(self.now_s < place.override.due_s <= due_s - MINUTE)
+        place.override = Work(by, self.now_s, due_s, values=place.override.values)
 
     def end_override(self, place, by):
         self.note_blocking(place)

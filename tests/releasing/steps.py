@@ -70,5 +70,8 @@ def _list_steps(model, place, random):
         yield 1, "roll_back_rollout", approver
     if place.override:
         yield 1.5, "end_override", on_call
+        yield 2, "extend_override", on_call | {"minutes": random.choice((30, 120, 480))}
+    if place.schedule:
+        yield 0.5, "cancel_schedule", approver
     if place.called != model.designs[place.version].keys():
         yield 1.5, "deploy", {}

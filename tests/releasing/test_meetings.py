@@ -287,3 +287,22 @@ def test_a_rollout_ends_when_its_values_leave_the_environment_before_in_two_step
     judge.take("start_rollout", "staging", version=1, confirms=False, by="bea")
     assert judge.take("roll_back", version=1, by="abe").ended == set()
     assert judge.take("roll_back", version=2, by="abe").ended == {("rollout", "staging", "bea")}
+
+
+def test_an_extension_that_reaches_a_schedule_says_so(judge, installation):
+    judge.take("approve", design=SHORTER)
+    override(judge, "staging", minutes=30, wait_ms=3_000)
+    judge.take("schedule", "staging", version=1, minutes=90, by="abe")
+    installation.prefers_pages = True
+    judge.take("extend_override", "staging", minutes=120, by="otto")
+    assert "unless a scheduled release ends it" in installation.page
+
+
+def test_cancelling_names_the_schedule_that_depends_on_it(judge, installation):
+    installation.prefers_api = True
+    judge.take("approve", design=SHORTER)
+    judge.take("schedule", "staging", version=1, minutes=10, by="abe")
+    judge.take("schedule", "production", version=1, minutes=90, by="abe")
+    judge.take("cancel_schedule", "staging", by="bea")
+    assert "in Production is then refused" in installation.plan["notes"][0]
+    assert installation.was_told("schedule", "staging", "abe")

@@ -88,6 +88,8 @@ def plan_step(model, action, name, arguments):
         fields["revision"] = build_revision(len(revisions), arguments["design"])
     elif action == "schedule":
         fields["due_at"] = to_time((model.now_s // 60 + arguments["minutes"]) * 60)
+    elif action == "extend_override":
+        fields["minutes"] = arguments["minutes"]
     elif action == "begin_override":
         patch = documents.build_patch({arguments["contract"]: arguments["values"]})
         fields |= {"patch": patch, "minutes": arguments["minutes"], "adds": arguments["adds"]}

@@ -21,4 +21,5 @@ def test_what_is_shown_is_what_happens(judge, seed):
     for _ in range(STEPS):
         action, environment, arguments = choose_step(judge.model, random)
         judge.installation.prefers_pages = random.random() < 0.5
+        judge.installation.prefers_api = not judge.installation.prefers_pages
         judge.take(action, environment, **arguments)

@@ -194,10 +194,13 @@ def may_end_override(person: Person) -> bool:
 
 
 def may_review_override(person: Person, override: Override) -> bool:
-    """Whether the user may review an override after it ended: anyone on call or an approver. Its creator may only
-    if they work alone.
+    """Whether the user may review an override after it ended: anyone on call or an approver. Those who began or
+    extended it may only if they work alone.
     """
-    if _is_second_person(person, override.begun_by_id):
+    owner_keys = [override.begun_by_id]
+    if override.original_id:
+        owner_keys += Override.objects.in_chain_of(override).values_list("begun_by", flat=True)
+    if all(_is_second_person(person, key) for key in owner_keys):
         return may_end_override(person)
     return works_alone(person)
 

@@ -4,7 +4,8 @@ from datetime import datetime, timedelta
 from typing import Any, Self
 
 from django.db import models
-from django.db.models import F, Q
+from django.db.models import Exists, F, OuterRef, Q
+from django.db.models.functions import Coalesce
 
 from ..accounts.people import Person
 from ..authoring.integrations import Integration
@@ -20,8 +21,21 @@ class OverrideQuerySet(models.QuerySet["Override"]):
         return self.filter(ended_at__isnull=True)
 
     def to_review(self) -> Self:
-        """Select overrides that have ended and weren't reviewed yet."""
-        return self.filter(ended_at__isnull=False, reviewed_at__isnull=True)
+        """Select overrides that have ended and weren't reviewed yet. The last extension stands for its chain."""
+        return self.filter(ended_at__isnull=False, reviewed_at__isnull=True).not_extended()
+
+    def not_extended(self) -> Self:
+        original = Coalesce(OuterRef("original"), OuterRef("pk"), output_field=models.BigIntegerField())
+        return self.filter(~Exists(Override.objects.filter(original=original, pk__gt=OuterRef("pk"))))
+
+    def in_chain_of(self, override: "Override") -> Self:
+        """Select the original override and all its extensions, in their order."""
+        return self.filter(Q(pk=override.chain_key) | Q(original=override.chain_key)).order_by("id")
+
+    def with_own(self, person: Person) -> Self:
+        """Add `is_own`: whether the person began or extended it. For the last override of each chain."""
+        chain = Q(pk=OuterRef("pk")) | Q(pk=OuterRef("original")) | Q(original=OuterRef("original"))
+        return self.annotate(is_own=Exists(Override.objects.filter(chain, begun_by=person)))
 
     def due(self, at: datetime) -> Self:
         """Select active overrides whose time is over."""
@@ -39,6 +53,9 @@ class Override(models.Model):
     begun_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     begun_at = models.DateTimeField()
     expires_at = models.DateTimeField()
+    original = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="+")
+    """For an extension, the first override of its chain. Each has a row of its own, so the limit applies to each."""
+    reminded_at = models.DateTimeField(null=True)
     ended_at = models.DateTimeField(null=True)
     ended_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
     """The user who ended the override early; null if it expired."""
@@ -90,6 +107,10 @@ class Override(models.Model):
         """Whether it does more than force breakers, which a design can't."""
         contracts = self.patch["contracts"].values()
         return any(values.keys() - {"forced"} for parts in contracts for values in parts.values())
+
+    @property
+    def chain_key(self) -> int:
+        return self.original_id or self.pk
 
     @property
     def is_running(self) -> bool:

@@ -72,7 +72,7 @@ class Release(models.Model):
     override = models.ForeignKey(Override, on_delete=models.PROTECT, null=True, related_name="releases")
     """The override whose values the body contains."""
     override_patch = models.JSONField(null=True)
-    """What remains of the override's patch, if a part of it didn't fit this version or an earlier one."""
+    """What remains of the override's patch, if a part of it didn't fit a version, or an operation was renamed."""
 
     objects = ReleaseQuerySet.as_manager()
 
@@ -105,6 +105,18 @@ class Release(models.Model):
     def patch(self) -> dict[str, Any] | None:
         """The values of the override that the body contains."""
         return (self.override_patch or self.override.patch) if self.override else None
+
+    @property
+    def is_extension(self) -> bool:
+        """Whether it only moves the end of an override."""
+        return self.kind == self.Kind.OVERRIDDEN and bool(self.override and self.override.original_id)
+
+    @property
+    def has_partial_override(self) -> bool:
+        """Whether values of the override have ended. Those of a renamed operation have only moved."""
+        if self.override_patch is None or self.override is None:
+            return False
+        return _count_values(self.override_patch) < _count_values(self.override.patch)
 
     @cached_property
     def settings(self) -> dict[str, Any]:
@@ -157,3 +169,7 @@ class ReleaseCounter(models.Model):
     environment = models.OneToOneField(Environment, on_delete=models.CASCADE, primary_key=True, related_name="counter")
     number = models.PositiveBigIntegerField(default=0)
     epoch = models.PositiveIntegerField(default=1)
+
+
+def _count_values(patch: object) -> int:
+    return sum(map(_count_values, patch.values())) if isinstance(patch, dict) else 1

@@ -1,6 +1,6 @@
 """Scheduled releases. Each is stored as a row, and a periodic task releases those that are due, each only once."""
 
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 from django.db import transaction
 from django.utils import timezone
@@ -28,6 +28,7 @@ def schedule(
     due_at: datetime,
     by: Person,
     reason: str = "",
+    seen_release: int | None = None,
     seen_plan: str | None = None,
 ) -> ScheduledRelease:
     """Schedule the release of an approved version in an environment."""
@@ -35,13 +36,12 @@ def schedule(
     now = timezone.now()
     validator = Validator()
     reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
-    if not now < due_at <= now + MAX_LEAD_TIME:
-        validator.add_error("due_at", "is not in the next three months", "Choose a future date and time, in UTC.")
+    due_at = clean_due_at(validator, due_at, now)
     validator.raise_if_invalid()
     integration, locked_revision = locks.lock_revision(revision.pk)
     step = Step(action=Action.SCHEDULE, environment=environment, revision=locked_revision, due_at=due_at, reason=reason)
     plan = load_plan(integration, step, now)
-    require_applicable(plan, seen_plan=seen_plan)
+    require_applicable(plan, seen_release=seen_release, seen_plan=seen_plan)
     scheduled = plan.after.schedule
     assert scheduled is not None
     scheduled.scheduled_by = by
@@ -53,15 +53,27 @@ def schedule(
     return scheduled
 
 
+def clean_due_at(validator: Validator, due_at: datetime, now: datetime) -> datetime:
+    if now < due_at <= now + MAX_LEAD_TIME:
+        return due_at.astimezone(UTC)
+    validator.add_error("due_at", "is not in the next three months", "Choose a future date and time, in UTC.")
+    return due_at
+
+
 @transaction.atomic
-def cancel(scheduled: ScheduledRelease, *, by: Person, note: str = "") -> ScheduledRelease:
+def cancel(
+    scheduled: ScheduledRelease, *, by: Person, note: str = "", seen_plan: str | None = None
+) -> ScheduledRelease:
     permissions.require_schedule_canceller(by, scheduled)
     note = clean_remark("note", note)
     locks.lock_integration(scheduled.integration_id)
     rows = ScheduledRelease.objects.select_for_update(of=("self",))
-    locked_schedule = rows.select_related("integration", "environment", "revision").get(pk=scheduled.pk)
+    locked_schedule = rows.select_related("integration", "environment", "revision", "scheduled_by").get(pk=scheduled.pk)
     if locked_schedule.state != ScheduledRelease.State.WAITING:
         raise Conflict(f"It is {locked_schedule.get_state_display().lower()} already.", "There is nothing to cancel.")
+    if seen_plan is not None:
+        step = Step(action=Action.CANCEL_SCHEDULE, environment=locked_schedule.environment)
+        require_applicable(load_plan(locked_schedule.integration, step), seen_plan=seen_plan)
     endings.close_schedule(locked_schedule, ScheduledRelease.State.CANCELLED, note, by=by, at=timezone.now())
     if locked_schedule.scheduled_by_id != by.pk:
         endings.tell_owner(Ending(locked_schedule, f"{by.name} cancelled it. {note}"))

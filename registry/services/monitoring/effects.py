@@ -50,6 +50,8 @@ def describe_result(release: Release | None, minutes: Sequence[Minute], opened_s
     """
     if not minutes or not release or release.kind not in ACTIONS or release.released_at < timezone.now() - COMPARED_FOR:
         return ""
+    if release.is_extension:
+        return ""
     at_s = release.released_at.timestamp()
     before = [minute for minute in minutes if at_s - 120 < minute.starts_s <= at_s - 60]
     since = [minute for minute in minutes if minute.starts_s >= at_s + REPORT_EVERY_SECONDS]

@@ -313,6 +313,7 @@ def group_by_provider(callers: Iterable[Caller], preferred: Environment | None =
 def _add_releases(callers: list[Caller]) -> None:
     releases = Release.objects.filter(integration__in={caller.integration.pk for caller in callers})
     releases = releases.filter(environment__in={caller.environment.pk for caller in callers}).in_force()
+    releases = releases.select_related("override")
     by_place = {(release.integration_id, release.environment_id): release for release in releases}
     for caller in callers:
         caller.release = by_place.get((caller.integration.pk, caller.environment.pk))
@@ -367,7 +368,7 @@ def _add_changes(outages: list[Outage]) -> None:
     for outage in outages:
         integration_ids[outage.provider.slug].update(caller.integration.pk for caller in outage.callers)
     releases = Release.objects.filter(integration__in=set().union(*integration_ids.values()))
-    releases = releases.select_related("revision", "integration").order_by("-number")
+    releases = releases.select_related("revision", "integration", "override").order_by("-number")
     history = defaultdict(list)
     for release in releases.defer("body", "revision__document", "integration__search_text"):
         history[release.integration_id, release.environment_id].append(release)
@@ -410,7 +411,7 @@ def _consider_changes(outage: Outage, releases: list[Release]) -> None:
     for index, release in enumerate(releases[:-1]):
         # The start is only known to the minute. An override within that minute is more likely the response.
         latest = outage.since if release.override_id else outage.since + timedelta(minutes=1)
-        if not outage.since - SUSPICION_WINDOW <= release.released_at <= latest:
+        if release.is_extension or not outage.since - SUSPICION_WINDOW <= release.released_at <= latest:
             continue
         if outage.change is None or outage.change.released_at < release.released_at:
             outage.change = release

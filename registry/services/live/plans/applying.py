@@ -30,6 +30,7 @@ KINDS = {
     Action.COMPLETE_ROLLOUT: (Release.Kind.PUBLISHED, "release.published"),
     Action.ROLL_BACK_ROLLOUT: (Release.Kind.ROLLED_BACK, "release.rolled_back"),
     Action.BEGIN_OVERRIDE: (Release.Kind.OVERRIDDEN, "override.begun"),
+    Action.EXTEND_OVERRIDE: (Release.Kind.OVERRIDDEN, "override.begun"),
     Action.END_OVERRIDE: (Release.Kind.OVERRIDE_ENDED, "override.ended"),
     Action.RESTORE: (Release.Kind.RESTORED, "release.restored"),
 }
@@ -62,7 +63,7 @@ def apply_plans(plans: Sequence[Plan], *, by: Person) -> list[Release]:
     counters = {key: _increment_counter(key) for key in sorted(plan.environment.pk for plan in releasing)}
     releases = []
     for plan in releasing:
-        if plan.step.action == Action.BEGIN_OVERRIDE:
+        if plan.step.action.creates_override:
             _save_override(plan, by)
         release = _write_release(plan, counters[plan.environment.pk], by)
         for ending in plan.endings:
@@ -97,9 +98,12 @@ def _save_override(plan: Plan, by: Person) -> None:
     override = plan.after.override
     assert override is not None
     if running := plan.before.override:
-        endings.close_override(running, "Replaced by the next override.", by=by, at=plan.at)
+        note = f"{'Extended' if override.original_id else 'Replaced'} by the next override."
+        endings.close_override(running, note, by=by, at=plan.at)
         endings.record_override_end(running)
-        if running.expires_at > plan.at:
+        if override.original_id:
+            endings.tell_owner_of_extension(running, override, by=by)
+        elif running.expires_at > plan.at:
             reason = f"{by.name}’s override takes over its values, until {override.expires_at:%H:%M} UTC."
             _tell_other_owner(Ending(running, reason), by)
     override.begun_by = by
@@ -141,7 +145,7 @@ def _write_release(plan: Plan, counter: ReleaseCounter, by: Person) -> Release:
         signature=signature.signature,
         key_id=signature.key_id,
         kind=KINDS[plan.step.action][0],
-        reason=override.reason if override and plan.step.action == Action.BEGIN_OVERRIDE else plan.step.reason,
+        reason=override.reason if override and plan.step.action.creates_override else plan.step.reason,
         override=override,
         override_patch=plan.after.patch if override and plan.after.patch != override.patch else None,
     )
@@ -204,9 +208,10 @@ def _finish_step(plan: Plan, release: Release) -> dict[str, Any]:
             endings.close_rollout(before.rollout, Rollout.State.ROLLED_BACK, step.reason, by=actor, at=plan.at)
             integration_notices.notify_rollout_rolled_back(before.rollout)
             return {"rollout": endings.describe_rollout(before.rollout)}
-        case Action.BEGIN_OVERRIDE if after.override:
+        case Action.BEGIN_OVERRIDE | Action.EXTEND_OVERRIDE if after.override:
             expires_at = after.override.expires_at.isoformat()
-            return {"override": after.override.pk, "patch": after.patch, "expires_at": expires_at}
+            chain = {"original": after.override.original_id} if after.override.original_id else {}
+            return {"override": after.override.pk, "patch": after.patch, "expires_at": expires_at, **chain}
         case Action.END_OVERRIDE if before.override:
             endings.close_override(before.override, step.reason if actor else "", by=actor, at=plan.at)
             _tell_other_owner(Ending(before.override, f"{by.name} ended it early. {step.reason}"), by)

@@ -93,6 +93,15 @@ def tell_owner_of_reversal(override: Override, cause: str) -> None:
     )
 
 
+def tell_owner_of_extension(override: Override, extension: Override, *, by: Person) -> None:
+    if override.begun_by == by:
+        return
+    title = f"Override extended: {override.integration.name} in {override.environment.name}"
+    text = f"{by.name} extended it until {extension.expires_at:%H:%M} UTC, and now owns it: “{extension.reason}”"
+    page = build_path("override", override.integration.slug, override.pk)
+    notify(find_owners(Ending(override, text)) - {by}, "override.extended", title, text, page)
+
+
 def tell_owner(ending: Ending, cause: str = "") -> None:
     work, integration = ending.work, ending.work.integration
     if isinstance(work, ScheduledRelease):

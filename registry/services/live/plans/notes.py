@@ -8,7 +8,7 @@ from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Environment, Override, ScheduledRelease
-from registry.services.live.plans import risks
+from registry.services.live.plans import obstacles, risks
 from registry.services.live.plans.plan import Ending, Plan
 from registry.services.live.plans.remnants import Remnant
 from registry.services.live.plans.state import Action
@@ -38,6 +38,7 @@ def list_notes(plan: Plan) -> list[Note]:
         notes.append(Note(f"If it is still running then: {describe_ending(ending).headline}", ending.reason, True))
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
+        notes += _describe_cancellation(plan)
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
         if plan.step.action != Action.APPROVE:
@@ -175,9 +176,11 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
         yield Note(f"This adds to {subject}: “{override.reason}”", "The values of both end together.")
+    elif plan.step.action == Action.EXTEND_OVERRIDE:
+        yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:
         yield Note(f"Without {subject}, the values of {plan.revision.version} apply.")
-    elif plan.after.patch == plan.before.patch:
+    elif not any(ending.work == override for ending in plan.endings):
         yield Note(f"{subject} stays until {override.expires_at:%H:%M} UTC: “{override.reason}”")
     elif plan.overlay:
         forced = [f"The breaker of {name} stays forced {state}." for name, state in plan.overlay.forced.items()]
@@ -204,13 +207,26 @@ def _describe_schedule(plan: Plan) -> Iterator[Note]:
     if _may_be_cut_short(plan):
         detail = "It ends the values that don't fit that version. An approver can cancel the schedule."
         yield Note(f"{_name_schedule(schedule)} can cut the override short.", detail, True)
-    if plan.step.action in (Action.BEGIN_OVERRIDE, Action.END_OVERRIDE):
+    if plan.step.action in (Action.BEGIN_OVERRIDE, Action.EXTEND_OVERRIDE, Action.END_OVERRIDE):
         return
     subject = f"{schedule.revision.version} in {plan.environment.name}"
     if plan.schedule_obstacle:
         yield Note(f"As things stand, the scheduled release of {subject} is refused.", plan.schedule_obstacle, True)
     elif plan.before.schedule:
         yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%d %B, %H:%M} UTC.")
+
+
+def _describe_cancellation(plan: Plan) -> Iterator[Note]:
+    schedule = plan.before.schedule
+    if schedule is None or plan.step.action != Action.CANCEL_SCHEDULE:
+        return
+    subject = f"{schedule.scheduled_by.name}’s schedule of {schedule.revision.version} in {plan.environment.name}"
+    yield Note(f"This cancels {subject}.")
+    state = plan.state.with_environment(plan.after)
+    for following in state.list_next(plan.environment):
+        if obstacle := obstacles.find_schedule_obstacle(state, following.environment):
+            headline = f"As things stand, the scheduled release in {following.environment.name} is then refused."
+            yield Note(headline, obstacle.reason, True)
 
 
 def _describe_alerts(plan: Plan) -> Iterator[Note]:

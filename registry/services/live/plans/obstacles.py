@@ -35,8 +35,12 @@ def require_possible(state: State, step: Step) -> None:
             _require_endable_rollout(state, step)
         case Action.BEGIN_OVERRIDE:
             _require_overridable(state, step)
-        case Action.END_OVERRIDE if current.override is None:
+        case Action.END_OVERRIDE | Action.EXTEND_OVERRIDE if current.override is None:
             raise Conflict(*OVERRIDE_HAS_ENDED)
+        case Action.EXTEND_OVERRIDE:
+            require_not_retired(state.integration)
+        case Action.CANCEL_SCHEDULE if current.schedule is None:
+            raise Conflict(f"Nothing is scheduled in {step.environment.name}.", "There is nothing to cancel.")
 
 
 def require_not_retired(integration: Integration) -> None:

@@ -15,7 +15,7 @@ from registry.design.record.documents import to_canonical_bytes
 from registry.models import Environment, Override, Person, Revision, Rollout, ScheduledRelease
 from registry.services.live.plans.remnants import Remnant
 from registry.services.live.plans.risks import UndoneRollback
-from registry.services.live.plans.state import EnvironmentState, State, Step
+from registry.services.live.plans.state import Action, EnvironmentState, State, Step
 from registry.support.errors import Conflict, DomainError
 
 CONFIRMED = "-confirmed"
@@ -152,7 +152,7 @@ class Plan:
     def digest(self) -> str:
         """Identifies the effect. It leaves out what the person types, counts, and the names of instances."""
         before = self.before
-        effect = {
+        effect: dict[str, Any] = {
             "environment": self.environment.pk,
             "versions": [revision and revision.pk for revision in (before.revision, self.revision)],
             "under_way": [work and work.pk for work in (before.override, before.rollout)],
@@ -162,6 +162,8 @@ class Plan:
             "excludes": bool(self.excluded_instances),
             "is_possible": self.objection is None,
         }
+        if self.step.action == Action.CANCEL_SCHEDULE:
+            effect["cancels"] = before.schedule.pk if before.schedule else None
         return compute_digest(effect)
 
     def _compile(self, overlay: OverriddenRecord) -> dict[str, Any]:

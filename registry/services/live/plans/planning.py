@@ -3,7 +3,7 @@
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from registry.delivery.override_fitting import fit_override
+from registry.delivery.override_fitting import fit_override, follow_operations
 from registry.delivery.overrides import apply_override, merge_patches
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Override, Revision, Rollout, ScheduledRelease
@@ -29,7 +29,9 @@ def plan_release(state: State, step: Step, now: datetime) -> Plan:
         plan.excluded_instances = risks.list_excluded_instances(before, revision)
     try:
         obstacles.require_possible(state, step)
-        if revision:
+        if step.action == Action.CANCEL_SCHEDULE:
+            plan.after = replace(before, schedule=None)
+        elif revision:
             _take_step(plan, revision)
     except (Conflict, Invalid) as objection:
         plan.objection = objection
@@ -95,6 +97,8 @@ def _take_step(plan: Plan, revision: Revision) -> None:
             _serve(plan, revision)
         case Action.BEGIN_OVERRIDE:
             _begin_override(plan, revision)
+        case Action.EXTEND_OVERRIDE:
+            _extend_override(plan, revision)
         case Action.END_OVERRIDE:
             plan.after = replace(plan.after, override=None, patch=None)
             _serve(plan, revision)
@@ -126,6 +130,9 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
     override, patch = plan.after.override, plan.after.patch
     if override is None or patch is None:
         return
+    assert plan.before.revision is not None
+    patch = follow_operations(plan.before.revision.record, revision.record, patch)
+    plan.after = replace(plan.after, patch=patch)
     plan.overlay, misfits = fit_override(revision.record, plan.environment.slug, patch)
     name = "this version" if revision.approved_at is None else revision.version
     reason = f"{ABSORBED} {name}."
@@ -143,10 +150,13 @@ def _begin_override(plan: Plan, revision: Revision) -> None:
     """A running override is replaced by one with the values and reasons of both, which ends no earlier."""
     step, before = plan.step, plan.before
     patch, reason, expires_at = step.patch, step.reason, plan.at + timedelta(minutes=step.minutes)
+    original_key = None
     if before.override and before.patch and before.override.expires_at > plan.at:
         patch = patch and merge_patches(before.patch, patch)
-        if patch == before.patch and expires_at - before.override.expires_at < DOUBLE_CLICK:
-            return
+        if patch == before.patch:
+            if expires_at - before.override.expires_at < DOUBLE_CLICK:
+                return
+            original_key = before.override.chain_key
         reason = f"{reason} (before: {before.override.reason})"[:MAX_REMARK_LENGTH]
         expires_at = max(expires_at, before.override.expires_at)
     if patch is not None:
@@ -162,8 +172,32 @@ def _begin_override(plan: Plan, revision: Revision) -> None:
         reason=reason,
         begun_at=plan.at,
         expires_at=expires_at,
+        original_id=original_key,
     )
     plan.after = replace(plan.after, override=override, patch=patch)
+    _serve(plan, revision)
+
+
+def _extend_override(plan: Plan, revision: Revision) -> None:
+    """The values are served already, so they aren't checked again."""
+    running = plan.before.override
+    assert running is not None
+    expires_at = plan.at + timedelta(minutes=plan.step.minutes)
+    if running.expires_at <= plan.at:
+        raise Conflict(*obstacles.OVERRIDE_HAS_ENDED)
+    if expires_at - running.expires_at < DOUBLE_CLICK:
+        message = f"The override already lasts until {running.expires_at:%H:%M} UTC."
+        raise Conflict(message, "Choose a longer time, or extend it later.")
+    extension = Override(
+        integration=plan.state.integration,
+        environment=plan.environment,
+        patch=plan.before.patch,
+        reason=plan.step.reason or running.reason,
+        begun_at=plan.at,
+        expires_at=expires_at,
+        original_id=running.chain_key,
+    )
+    plan.after = replace(plan.after, override=extension)
     _serve(plan, revision)
 
 

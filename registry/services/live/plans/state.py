@@ -82,13 +82,19 @@ class Action(StrEnum):
     PROMOTE = "promote"
     ROLL_BACK = "roll_back"
     SCHEDULE = "schedule"
+    CANCEL_SCHEDULE = "cancel_schedule"
     RUN_SCHEDULE = "run_schedule"
     START_ROLLOUT = "start_rollout"
     COMPLETE_ROLLOUT = "complete_rollout"
     ROLL_BACK_ROLLOUT = "roll_back_rollout"
     BEGIN_OVERRIDE = "begin_override"
+    EXTEND_OVERRIDE = "extend_override"
     END_OVERRIDE = "end_override"
     RESTORE = "restore"
+
+    @property
+    def creates_override(self) -> bool:
+        return self in (Action.BEGIN_OVERRIDE, Action.EXTEND_OVERRIDE)
 
 
 @dataclass(frozen=True, slots=True)

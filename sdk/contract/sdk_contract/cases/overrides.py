@@ -21,12 +21,12 @@ CUTS: dict[str, Callable[[Bench], object]] = {
 CLOCKS = {"right": 0, "a day ahead": DAY_S, "a day behind": -DAY_S}
 
 
-def _block_calls(bench: Bench, *, left_s: float, afterwards: dict[str, Any] | None = CONTRACT) -> None:
+def _block_calls(bench: Bench, *, left_s: float, afterwards: dict[str, Any] | None = CONTRACT, number: int = 1) -> None:
     """Serve an override that has forced the breaker open for an hour, and has `left_s` to go."""
     now = datetime.now(UTC) + timedelta(seconds=bench.registry.clock_ahead_s)
-    release = bench.registry.release(1, endpoint=bench.provider.url, circuit_breaker={"forced": "open"})
+    release = bench.registry.release(number, endpoint=bench.provider.url, circuit_breaker={"forced": "open"})
     expires_at = now + timedelta(seconds=left_s)
-    override: dict[str, Any] = {"id": 7, "reason": "An outage", "expires_at": expires_at.isoformat()}
+    override: dict[str, Any] = {"id": 6 + number, "reason": "An outage", "expires_at": expires_at.isoformat()}
     if afterwards:
         override["afterwards"] = {"contracts": {"payments-api": afterwards | {"endpoint": bench.provider.url}}}
     published_at = (now - timedelta(hours=1)).isoformat()
@@ -84,6 +84,20 @@ def an_override_ends_on_time(bench: Bench, moment: str) -> None:
     assert _is_blocked(bench) or time.monotonic() > ends_at
     time.sleep(max(0, ends_at - time.monotonic()))
     _wait_for_end(bench, 1 + 2 * LATE_S)
+
+
+@case("overrides", "clock", "listeners")
+def an_extended_override_lasts_until_its_new_end(bench: Bench) -> None:
+    _block_calls(bench, left_s=120)
+    _start(bench)
+    _block_calls(bench, left_s=600, number=2)
+    _skip(bench, 70)
+    bench.wait_until(PATIENCE_S, lambda: [1, 2] in bench.state()["changes"], "the extension arrives")
+    bench.registry.status = 503
+    _skip(bench, 400)
+    assert _is_blocked(bench), "it ended at its earlier time"
+    _skip(bench, 132)
+    _wait_for_end(bench)
 
 
 @case("overrides", "clock")
