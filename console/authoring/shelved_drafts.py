@@ -33,13 +33,13 @@ class TakeUpForm(forms.Form):
     def __init__(self, posted: QueryDict | None, *, conflicts: list[merge.Conflict], version: str) -> None:
         super().__init__(posted)
         is_stale = posted is not None and posted.get("version") != version
-        self.rows = []
+        self.rows: list[tuple[forms.BoundField, merge.Conflict, str]] = []
         for index, conflict in enumerate(conflicts):
             # A choice counts only for the version beside which it was made.
             name = f"take-{version}-{index}"
             choices = [("mine", "Draft"), ("theirs", "Signed")]
             self.fields[name] = forms.ChoiceField(choices=choices, required=not is_stale)
-            self.rows.append((self[name], conflict))
+            self.rows.append((self[name], conflict, " ms" if conflict.path.endswith("_ms") else ""))
 
 
 def put_aside(request: PageRequest, slug: str) -> HttpResponse:
@@ -83,12 +83,14 @@ def take_up(request: PageRequest, slug: str, key: int) -> HttpResponse:
 
     def build_context() -> dict[str, object]:
         with_own_values = taking_up.merge_draft(shelved, newest, {clash.path: "mine" for clash in merged.conflicts})
+        possible_losses = [loss for loss in with_own_values.losses if loss not in merged.losses]
         return {
             "integration": integration,
             "shelved": shelved,
             "merged": merged,
             "withheld_labels": with_own_values.withheld_labels,
-            "possible_losses": [loss for loss in with_own_values.losses if loss not in merged.losses],
+            "possible_losses": taking_up.group_losses(possible_losses),
+            "losses": taking_up.group_losses(merged.losses),
             "comparison": Comparison(newest.record, merged.record, slug=slug),
             "obstacle": taking_up.find_obstacle(integration),
         }

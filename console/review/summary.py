@@ -47,7 +47,7 @@ def build_context(
         **draw_document(view),
         **_list_warnings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
-        "lost_values": taking_up.list_review_losses(review) if review.is_open else [],
+        "lost_values": taking_up.group_losses(taking_up.list_review_losses(review)) if review.is_open else [],
         "round_url": round_url,
         "newer_round": own_rounds[0] if own_rounds[0] != review else None,
         "returned_rounds": _list_returned_rounds(earlier_rounds, view.user.pk),

@@ -10,6 +10,7 @@ from registry.access import withholding
 from registry.delivery.differences import SettingChange, find_lost
 from registry.design import merge, secret_text
 from registry.design.diff import compare
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.withheld_text import MARKER
 from registry.design.writing.old_defaults import follow_defaults
@@ -120,6 +121,18 @@ def list_review_losses(review: Review) -> list[Loss]:
     first_base = review.integration.revisions.get(number=draft.first_number).based_on
     assert first_base is not None
     return _list_losses(first_base.record, draft.based_on.record, review.record)
+
+
+def group_losses(losses: list[Loss]) -> list[tuple[str, SettingChange]]:
+    """Return each lost value once, with the names of its environments."""
+    groups: dict[tuple[object, ...], list[Loss]] = {}
+    for environment, change in losses:
+        groups.setdefault((change.path, change.before_text, change.after_text), []).append((environment, change))
+    rows = []
+    for group in groups.values():
+        _, change = group[0]
+        rows.append((join_words(environment.name for environment, _ in group), change))
+    return sorted(rows, key=lambda row: row[0])
 
 
 def _list_losses(base: DesignRecord, signed: DesignRecord, record: DesignRecord) -> list[Loss]:

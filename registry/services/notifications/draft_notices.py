@@ -4,7 +4,6 @@ from collections.abc import Iterable
 
 from django.utils import timezone
 
-from registry.access import scoping
 from registry.models import Integration, Notice, Person, Revision, ShelvedDraft
 from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
@@ -50,14 +49,12 @@ def notify_discarded(draft: Revision, *, by: Person) -> None:
 def close(shelved: ShelvedDraft) -> None:
     """Mark the notices that this draft can return as read."""
     people = [shelved.revision.created_by_id, *shelved.editor_ids]
-    with scoping.lift_limits():
-        notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(shelved))
-        notices.filter(read_at=None).update(read_at=timezone.now())
+    notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(shelved))
+    notices.filter(read_at=None).update(read_at=timezone.now())
 
 
 def _load_editors(draft: Revision, editor_ids: Iterable[int]) -> set[Person]:
-    with scoping.lift_limits():
-        return set(Person.objects.filter(pk__in=[draft.created_by_id, *editor_ids]))
+    return set(Person.objects.filter(pk__in=[draft.created_by_id, *editor_ids]))
 
 
 def _build_url(shelved: ShelvedDraft) -> str:

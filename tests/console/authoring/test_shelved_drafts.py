@@ -158,7 +158,7 @@ def test_an_own_value_that_hides_the_fix_is_named_to_the_author_and_the_signers(
     own_page = take_up(bea)
     submit(bea)
     for page in (own_page, text(sign_in(zoe).get(f"{BASE}review/"))):
-        assert "Production would lose" in page and "Staging would lose" not in page
+        assert "Production would lose" in page and "and Production would lose" not in page
 
 
 @pytest.mark.slow

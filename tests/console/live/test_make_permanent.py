@@ -46,7 +46,7 @@ def test_the_signed_design_serves_what_the_override_did(approved, catalog, ann, 
     }
     for _, settings, _ in page["groups"]:
         for setting in settings:
-            form |= {setting.name: setting.text, f"was:{setting.name}": setting.now}
+            form |= {setting.name: setting.text, f"was:{setting.name}": setting.initial}
     assert browser.post(url, form).status_code == 302
     review = Review.objects.open().get()
     assert review.change_note == "Slow"
