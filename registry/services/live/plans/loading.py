@@ -9,7 +9,7 @@ from dataclasses import replace
 from datetime import datetime
 from typing import TypeVar
 
-from django.db.models import Exists, QuerySet
+from django.db.models import Exists, F, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
@@ -28,7 +28,7 @@ from registry.services.live.plans import risks
 from registry.services.live.plans.histories import Key, load_histories
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.planning import plan_release
-from registry.services.live.plans.state import ABSORBED, Caller, EnvironmentState, State, Step
+from registry.services.live.plans.state import Caller, EnvironmentState, State, Step
 
 Work = TypeVar("Work", Override, Rollout, ScheduledRelease)
 
@@ -120,11 +120,12 @@ def _goes_back(state: State, step: Step) -> bool:
 
 
 def _load_absorbed(keys: set[Key]) -> dict[Key, list[Override]]:
+    """Return the overrides that a new version ended. Whether it took their values is for the plan to find out."""
     rows = Override.objects.filter(
         integration__in={integration for integration, _ in keys},
         environment__in={environment for _, environment in keys},
         ended_by=None,
-        end_note__startswith=ABSORBED,
+        ended_at__lt=F("expires_at"),
     )
     overrides = defaultdict(list)
     for override in rows.select_related("begun_by") if keys else ():

@@ -10,7 +10,7 @@ from registry.models import Environment, Override, Revision, Rollout, ScheduledR
 from registry.services.live.plans import obstacles, risks
 from registry.services.live.plans.plan import Ending, Plan
 from registry.services.live.plans.remnants import iter_remnants
-from registry.services.live.plans.state import ABSORBED, Action, Rollback, State, Step
+from registry.services.live.plans.state import Action, Rollback, State, Step
 from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.errors import Conflict, Invalid
 
@@ -135,7 +135,7 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
     plan.after = replace(plan.after, patch=patch)
     plan.overlay, misfits = fit_override(revision.record, plan.environment.slug, patch)
     name = "this version" if revision.approved_at is None else revision.version
-    reason = f"{ABSORBED} {name}."
+    reason = f"Its values are part of {name}."
     if misfits:
         reason = f"It does not fit {name}. {' '.join(dict.fromkeys(misfits.values()))}"
     if plan.overlay is None:

@@ -10,8 +10,6 @@ from registry.delivery.overrides import Patch
 from registry.models import Environment, Integration, Override, Revision, Rollout, ScheduledRelease
 
 DEFAULT_OVERRIDE_MINUTES = 60
-ABSORBED = "Its values are part of"
-"""How the stored note of such an override begins."""
 
 
 @dataclass(frozen=True, slots=True)
