@@ -145,4 +145,4 @@ def test_a_proposed_timeout_fails_no_call_and_a_typed_one_as_many_as_stated(serv
     failures = 2 * unsigned["production"] + shortened["production"]
     if service.options["face"] in SPRING_CLIENTS:
         failures -= 3  # in each round, their own timeout cancels one call, and a cancelled call is no failure
-    assert count_shown_failures(author.get(f"/integrations/{slug}/")) == failures
+    assert count_shown_failures(author.get(f"/integrations/{slug}/?show=observed")) == failures
