@@ -23,6 +23,7 @@ from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery import repeated_writes
+from registry.delivery.override_fitting import follow_operations
 from registry.delivery.overrides import apply_patch, patch_design, to_design_patch
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
@@ -114,7 +115,8 @@ def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple
         return integration, PolicyForm.build(record, environment, params, params)
     key = parse_number(params["override"]) or 0
     override = get_object_or_404(Override, pk=key, integration=integration, environment=environment)
-    patch = to_design_patch(record, override.patch)
+    first_record = override.releases.earliest("number").revision.record
+    patch = to_design_patch(record, follow_operations(first_record, record, override.patch))
     contract = params.get("contract") or next(iter(patch.get("contracts", ())), "")
     params = {"change_note": override.reason, **params, "contract": contract}
     return integration, PolicyForm.build(record, environment, params, params).start_from(patch)

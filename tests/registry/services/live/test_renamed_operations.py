@@ -53,6 +53,8 @@ def test_values_follow_the_route_and_else_the_name(override, approved, ann, zoe,
     assert not Notice.objects.filter(kind="override.ended").exists()
     browser, live = sign_in(ann), f"/integrations/{approved.slug}/live"
     assert "values have ended" not in text(browser.get(f"{live}/overrides/{override.pk}/"))
+    permanent = browser.get(f"{live}/change/?environment=production&override={override.pk}").context["policy_form"]
+    assert [paths[name] for name in permanent.preset["contracts"]["payments-api"]["operations"]] == [overridden]
     releases.roll_back(override.releases.earliest("number"), by=zoe, reason="Errors")
     assert list_overridden_paths(override) == [PATHS["export"]]
 
