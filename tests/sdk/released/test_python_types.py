@@ -10,7 +10,9 @@ import pytest
 
 from tests.sdk.released.checkouts import COMMITS, TODAY
 
-NEW_OPTIONAL_ARGUMENTS = {"Integration.report": r"caller_timeouts: bool =, |whole_calls: bool \| None =, "}
+NEW_OPTIONAL_ARGUMENTS = {
+    "Integration.report": r"(caller_timeouts|refused): bool =, |whole_calls: bool \| None =, |, messages: bool ="
+}
 
 
 def list_public_members(sdk):
