@@ -139,7 +139,9 @@ class Model:
         withdrawn_versions = [version for own, version in self.outcome.withdrawn if own == name]
         for other in self.environments.values():
             for kind, holder in (("served", other), ("rollout", other.rollout), ("schedule", other.schedule)):
-                for withdrawn in withdrawn_versions if holder and other is not place else ():
+                if holder is None or other is place:
+                    continue
+                for withdrawn in withdrawn_versions:
                     if holder.version == withdrawn or self.repeats(place, withdrawn, holder.version):
                         remnants.add((kind, other.name, holder.version))
         return remnants

@@ -43,7 +43,7 @@ def iter_remnants(origin: EnvironmentState, rollback: Rollback, holder: Environm
 
 def list_standing_remnants(state: State, holder: EnvironmentState) -> list[Remnant]:
     """Return what this environment still has of the others' rollbacks, one of each kind."""
-    by_kind = {}
+    by_kind: dict[RemnantKind, Remnant] = {}
     for origin in state.environments.values():
         for rollback in list_standing_rollbacks(origin):
             by_kind |= {remnant.kind: remnant for remnant in iter_remnants(origin, rollback, holder)}
