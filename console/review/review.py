@@ -149,13 +149,13 @@ def _answer(action: Callable[[Review, str, Person], str]) -> View:
 @_answer
 def request_changes(target: Review, words: str, by: Person) -> str:
     reviews.request_changes(target, by=by, comment=words)
-    return "Returned. The version is a draft again. In the next round, signatures are given again or carried over."
+    return "Returned. The version is a draft again. The next round shows who has to sign again."
 
 
 @_answer
 def withdraw(target: Review, words: str, by: Person) -> str:
     reviews.withdraw(target, by=by, reason=words)
-    return "Withdrawn. The version is a draft again. In the next round, signatures are given again or carried over."
+    return "Withdrawn. The version is a draft again. The next round shows who has to sign again."
 
 
 @_answer

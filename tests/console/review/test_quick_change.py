@@ -257,6 +257,18 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     assert "Make the rollback permanent" not in text(client.get(LIVE))
 
 
+@pytest.mark.slow
+def test_an_open_review_is_named_as_the_obstacle_to_keeping_a_roll_back(approved, ann, zoe, sign):
+    first = Revision.objects.get()
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    client = sign_in(ann)
+    typed = {"timeouts.total_ms": "15000", "preview": "1"}
+    preview = client.post(CHANGE, form(client.get(CHANGE)) | typed)
+    client.post(CHANGE, form(preview) | {"change_note": "The bank is slow", "password": "ann"})
+    releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
+    assert "To keep the older values for good, withdraw the open review" in text(client.get(LIVE))
+
+
 def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, ann):
     client = sign_in(ann)
     assert "Signatures: Author, Consumer team lead" in text(client.get(CHANGE))

@@ -69,7 +69,8 @@ def apply_plans(plans: Sequence[Plan], *, by: Person) -> list[Release]:
         for ending in plan.endings:
             _end_work(ending, plan, release)
         for override in plan.reverted_overrides:
-            endings.tell_owner_of_reversal(override, _describe_cause(plan, release))
+            reason = f" Reason: “{release.reason}”" if release.reason else ""
+            endings.tell_owner_of_reversal(override, _describe_cause(plan, release) + reason)
         _record_event(plan, release, _finish_step(plan, release))
         if plan.step.action != Action.APPROVE and release.revision != plan.before.revision:
             PendingPromotion.objects.filter(revision=release.revision, environment=plan.environment).delete()

@@ -189,6 +189,8 @@ def require_as_seen(seen_plan: str | None, digest: str, *, needs_confirmation: b
     if seen_plan is None:
         return
     if seen_plan and seen_plan.removesuffix(CONFIRMED) != digest:
-        raise StalePlan("The plan has changed since you read it, so nothing was done.", "Check it, and try again.")
+        raise StalePlan(
+            "The plan has changed since you read it, so this step was not taken.", "Check it, and try again."
+        )
     if needs_confirmation and not seen_plan.endswith(CONFIRMED):
         raise StalePlan("This drops a contract that instances use.", "Confirm that, or update those services first.")
