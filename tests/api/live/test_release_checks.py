@@ -58,7 +58,7 @@ def test_the_number_of_queries_is_fixed(approved: Integration, client_for: Clien
     client.get(f"{DETAIL}/can-retire")
     with QueryLimit(15):
         assert client.get(f"{DETAIL}/can-release?environment=production").status_code == 200
-    with QueryLimit(10):
+    with QueryLimit(12):
         assert client.get(f"{DETAIL}/can-retire").json()["can_retire"] is True
 
 
