@@ -20,10 +20,9 @@ from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.obstacles import OVERRIDE_HAS_ENDED
 from registry.services.live.plans.plan import Ending
 from registry.services.live.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, Step
-from registry.services.notifications.notices import notify
+from registry.services.notifications.override_notices import notify_ending_soon
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict
-from registry.support.page_paths import build_path
 
 MAX_MINUTES = MAX_OVERRIDE // timedelta(minutes=1)
 REMINDER_LEAD = timedelta(minutes=15)
@@ -126,15 +125,10 @@ def remind_due() -> int:
 
 @transaction.atomic
 def _remind(override: Override, now: datetime) -> bool:
-    integration = locks.lock_integration(override.integration_id)
+    override.integration = locks.lock_integration(override.integration_id)
     if not Override.objects.running().filter(pk=override.pk, reminded_at=None).update(reminded_at=now):
         return False
-    title = f"Override ends at {override.expires_at:%H:%M} UTC: {integration.name} in {override.environment.name}"
-    text = f"{override.begun_by.name}’s override ends soon: “{override.reason}” Then the design is served again."
-    if integration.state != Integration.State.RETIRED:
-        text += " If it is still needed, someone on call can extend it."
-    people = find_owners(Ending(override, text))
-    notify(people, "override.ending", title, text, build_path("override", integration.slug, override.pk))
+    notify_ending_soon(override, find_owners(Ending(override, "")))
     return True
 
 

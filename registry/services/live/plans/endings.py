@@ -10,6 +10,7 @@ from registry.services.live.plans.notes import describe_ending, describe_later_e
 from registry.services.live.plans.plan import Ending
 from registry.services.notifications.integration_notices import find_responsible_people
 from registry.services.notifications.notices import notify
+from registry.services.notifications.override_notices import notify_extended
 from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.page_paths import build_path
 
@@ -96,10 +97,7 @@ def tell_owner_of_reversal(override: Override, cause: str) -> None:
 def tell_owner_of_extension(override: Override, extension: Override, *, by: Person) -> None:
     if override.begun_by == by:
         return
-    title = f"Override extended: {override.integration.name} in {override.environment.name}"
-    text = f"{by.name} extended it until {extension.expires_at:%H:%M} UTC, and now owns it: “{extension.reason}”"
-    page = build_path("override", override.integration.slug, override.pk)
-    notify(find_owners(Ending(override, text)) - {by}, "override.extended", title, text, page)
+    notify_extended(override, extension, find_owners(Ending(override, "")) - {by}, by=by)
 
 
 def tell_owner(ending: Ending, cause: str = "") -> None:
