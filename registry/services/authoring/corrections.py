@@ -60,6 +60,10 @@ def close_draft(integration: Integration, draft: Revision, event_kind: str, *, b
     Notice.objects.filter(url__startswith=review_url, read_at=None, at__gte=draft.created_at).update(
         read_at=timezone.now()
     )
+    record_draft_end(integration, draft, event_kind, by=by)
+
+
+def record_draft_end(integration: Integration, draft: Revision, event_kind: str, *, by: Person) -> None:
     details = {"version": draft.version, "content_hash": draft.content_hash}
     events.record(event_kind, by=by, integration=integration, subject=revisions.format_subject(draft), data=details)
 

@@ -6,7 +6,6 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.models import Integration, Person, Revision, ShelvedDraft
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.authoring import corrections, revisions, shelved_descriptions
 from registry.services.notifications import draft_notices
 from registry.support.errors import Conflict
@@ -48,10 +47,7 @@ def discard(shelved: ShelvedDraft, *, by: Person) -> None:
     draft_notices.notify_discarded(draft, by=by)
     draft_notices.close(shelved)
     shelved.delete()
-    details = {"version": draft.version, "content_hash": draft.content_hash}
-    events.record(
-        "revision.discarded", by=by, integration=integration, subject=revisions.format_subject(draft), data=details
-    )
+    corrections.record_draft_end(integration, draft, "revision.discarded", by=by)
 
 
 def lock(shelved: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
