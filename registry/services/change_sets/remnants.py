@@ -5,10 +5,9 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from registry.delivery.differences import SettingChange, find_repeated
-from registry.design.quantities.plurals import format_count, join_words
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Release, Revision
 from registry.services.change_sets import reading
-from registry.services.live.plans.notes import MAX_NAMES, Note, describe_kept_values
+from registry.services.live.plans.notes import Note, describe_kept_values, join_first_names
 from registry.services.live.plans.plan import Plan
 from registry.support.page_paths import build_path
 
@@ -67,9 +66,8 @@ def describe_fellow_records(plan: Plan) -> list[Note]:
     for change_set in ChangeSet.objects.filter(entries__review__revision__in=revisions).order_by("pk"):
         others = [entry for entry in reading.list_entries(change_set) if entry.integration_id != integration.pk]
         names = [served.entry.integration.name for served in list_served_entries(others, environment)]
-        if len(names) > MAX_NAMES:
-            names[MAX_NAMES:] = [format_count(len(names) - MAX_NAMES, "more record")]
         if names:
-            headline = f"The same change set is still live in {environment.name} for {join_words(names)}."
+            records = join_first_names(names, "more record")
+            headline = f"The same change set is still live in {environment.name} for {records}."
             notes.append(Note(headline, "", True, ("Open the change set", build_path("change-set", change_set.pk))))
     return notes

@@ -93,10 +93,8 @@ def describe_remnant(remnant: Remnant, slug: str) -> Note:
 
 
 def describe_kept_values(changes: list[SettingChange]) -> str:
-    texts = [f"{change.label} is {change.after_text}" for change in changes[:MAX_NAMES]]
-    if len(changes) > MAX_NAMES:
-        texts.append(f"{len(changes) - MAX_NAMES:,} more")
-    return f"It has the same values: {join_words(texts)}." if texts else ""
+    texts = [f"{change.label} is {change.after_text}" for change in changes]
+    return f"It has the same values: {join_first_names(texts, 'more', 'more')}." if texts else ""
 
 
 def describe_reverted_override(override: Override) -> Note:
@@ -149,10 +147,15 @@ def _may_be_cut_short(plan: Plan) -> bool:
 
 
 def _name_instances(instances: list[str]) -> str:
-    names = instances[:MAX_NAMES]
-    if len(instances) > MAX_NAMES:
-        names.append(format_count(len(instances) - MAX_NAMES, "more instance"))
-    return join_words(names)
+    return join_first_names(instances, "more instance")
+
+
+def join_first_names(names: list[str], singular: str, plural: str = "") -> str:
+    """The remaining names are counted, with these words."""
+    first_names = names[:MAX_NAMES]
+    if len(names) > MAX_NAMES:
+        first_names.append(format_count(len(names) - MAX_NAMES, singular, plural))
+    return join_words(first_names)
 
 
 def _describe_approval(plan: Plan) -> Note:
