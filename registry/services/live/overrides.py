@@ -18,7 +18,6 @@ from registry.services.live.plans.applying import apply_plans, require_applicabl
 from registry.services.live.plans.endings import find_owners
 from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.obstacles import OVERRIDE_HAS_ENDED
-from registry.services.live.plans.plan import Ending
 from registry.services.live.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, Step
 from registry.services.notifications.override_notices import notify_ending_soon
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
@@ -128,7 +127,7 @@ def _remind(override: Override, now: datetime) -> bool:
     override.integration = locks.lock_integration(override.integration_id)
     if not Override.objects.running().filter(pk=override.pk, reminded_at=None).update(reminded_at=now):
         return False
-    notify_ending_soon(override, find_owners(Ending(override, "")))
+    notify_ending_soon(override, find_owners(override))
     return True
 
 

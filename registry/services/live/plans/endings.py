@@ -7,7 +7,7 @@ from registry.access import permissions
 from registry.models import Override, Person, Rollout, ScheduledRelease
 from registry.services.audit import events
 from registry.services.live.plans.notes import describe_ending, describe_later_ending, describe_reverted_override
-from registry.services.live.plans.plan import Ending
+from registry.services.live.plans.plan import Ending, get_owner
 from registry.services.notifications.integration_notices import find_responsible_people
 from registry.services.notifications.notices import notify
 from registry.services.notifications.override_notices import notify_extended
@@ -63,10 +63,10 @@ def record_schedule_event(kind: str, schedule: ScheduledRelease, *, by: Person |
     _record(kind, schedule, f"scheduled/{schedule.pk}", details, by=by)
 
 
-def find_owners(ending: Ending) -> set[Person]:
+def find_owners(work: Override | Rollout | ScheduledRelease) -> set[Person]:
     """If the owner has left or is a machine, those who are responsible for the integration are told too."""
-    owner, integration = ending.owner, ending.work.integration
-    has_role = permissions.may_override(owner) if ending.kind == "override" else permissions.may_release(owner)
+    owner, integration = get_owner(work), work.integration
+    has_role = permissions.may_override(owner) if isinstance(work, Override) else permissions.may_release(owner)
     if has_role and not owner.is_machine and permissions.may_act_on(owner, integration):
         return {owner}
     return {owner, *find_responsible_people(integration)}
@@ -76,9 +76,7 @@ def warn_owner(ending: Ending, schedule: ScheduledRelease) -> None:
     work = ending.work
     title = f"{ending.kind.capitalize()} will end early: {work.integration.name} in {work.environment.name}"
     text = f"{describe_later_ending(schedule, ending)} {schedule.scheduled_by.name} has scheduled it."
-    notify(
-        find_owners(ending), "release.scheduled", title, text, build_path(ending.kind, work.integration.slug, work.pk)
-    )
+    notify(find_owners(work), "release.scheduled", title, text, build_path(ending.kind, work.integration.slug, work.pk))
 
 
 def tell_owner_of_reversal(override: Override, cause: str) -> None:
@@ -86,7 +84,7 @@ def tell_owner_of_reversal(override: Override, cause: str) -> None:
     title = f"Values of an override rolled back: {integration.name} in {environment.name}"
     page = f"{build_path('live', integration.slug)}?environment={environment.slug}"
     notify(
-        find_owners(Ending(override, cause)),
+        find_owners(override),
         "override.ended",
         title,
         f"{cause} {describe_reverted_override(override)}",
@@ -97,7 +95,7 @@ def tell_owner_of_reversal(override: Override, cause: str) -> None:
 def tell_owner_of_extension(override: Override, extension: Override, *, by: Person) -> None:
     if override.begun_by == by:
         return
-    notify_extended(override, extension, find_owners(Ending(override, "")) - {by}, by=by)
+    notify_extended(override, extension, find_owners(override) - {by}, by=by)
 
 
 def tell_owner(ending: Ending, cause: str = "") -> None:
@@ -109,7 +107,7 @@ def tell_owner(ending: Ending, cause: str = "") -> None:
         outcome = "ended in part" if ending.contracts else "ended"
         page = build_path(ending.kind, integration.slug, work.pk)
     title = f"{ending.kind.capitalize()} {outcome}: {integration.name} in {work.environment.name}"
-    notify(find_owners(ending), f"{ending.kind}.ended", title, f"{cause} {describe_ending(ending)}".strip(), page)
+    notify(find_owners(work), f"{ending.kind}.ended", title, f"{cause} {describe_ending(ending)}".strip(), page)
 
 
 def _record(

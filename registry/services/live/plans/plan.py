@@ -43,9 +43,13 @@ class Ending:
 
     @property
     def owner(self) -> Person:
-        if isinstance(self.work, Override):
-            return self.work.begun_by
-        return self.work.started_by if isinstance(self.work, Rollout) else self.work.scheduled_by
+        return get_owner(self.work)
+
+
+def get_owner(work: Override | Rollout | ScheduledRelease) -> Person:
+    if isinstance(work, Override):
+        return work.begun_by
+    return work.started_by if isinstance(work, Rollout) else work.scheduled_by
 
 
 @dataclass(kw_only=True)
