@@ -3,9 +3,7 @@
 from datetime import datetime
 from typing import Any, Literal
 
-from django.conf import settings
 from django.db.models import QuerySet
-from django.utils.module_loading import import_string
 from pydantic import Field
 from rest_framework.request import Request
 
@@ -15,6 +13,7 @@ from api.missing_roles import list_missing_roles
 from api.openapi_decorators import MORE, describe
 from api.query_params import MAX_UNPAGED
 from api.shapes import MissingRole, Shape
+from registry.inbox.tasks import load_task_rows
 from registry.models import Review, Token
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
@@ -105,7 +104,7 @@ class Me(Endpoint):
         token = None
         if isinstance(request.auth, Token):
             token = CallerToken.from_attributes(request.auth, pinned_release=request.auth.pinned_release or None)
-        tasks = import_string(settings.INBOX_TASKS)(by)
+        tasks = load_task_rows(by)
         return Caller.from_attributes(
             by,
             roles=sorted(by.groups.values_list("name", flat=True)),

@@ -281,8 +281,6 @@ WHITENOISE_USE_FINDERS = WHITENOISE_AUTOREFRESH = TESTING or DEBUG
 # --- the machine's face ------------------------------------------------------------------------------------------
 
 API_REQUESTS_PER_MINUTE = env_int("API_REQUESTS_PER_MINUTE", default=0 if TESTING else 3_000)
-INBOX_TASKS = "console.inbox.inbox.load_task_rows"
-"""Lists a user's tasks for the API. Each task leads to a page, so the console knows them."""
 REST_FRAMEWORK: dict[str, Any] = {
     "DEFAULT_SCHEMA_CLASS": "drf_spectacular.openapi.AutoSchema",
     "DEFAULT_AUTHENTICATION_CLASSES": [

@@ -12,10 +12,10 @@ from django.views.decorators.http import require_POST, require_safe
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextField
 from console.forms.common import add_form_errors
-from console.inbox import upkeep_tasks
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.inbox import upkeep_tasks
 from registry.models import Person, Reorganisation, System, paginate
 from registry.models.accounts.people import select_display_name
 from registry.models.reorganisations import select_unmerged_teams

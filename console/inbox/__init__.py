@@ -1,1 +1,1 @@
-"""The inbox, and the rows that it shares with Problems."""
+"""The page of the inbox. Its tasks come from `registry.inbox`."""

@@ -12,15 +12,15 @@ from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.inbox.action_rows import ActionRow, get_page
 from console.inbox.news import describe_changes, list_news, list_other_approvals
-from console.inbox.pending_rows import MAX_ROWS, load_changed_visits, load_waiting
-from console.inbox.tasks import list_tasks
 from console.notifications import notices
 from console.requests import PageRequest
 from console.set_up import steps
 from registry.access import permissions
-from registry.models import Notice, Person
+from registry.inbox.action_rows import ActionRow, get_page
+from registry.inbox.pending_rows import MAX_ROWS, load_changed_visits, load_waiting
+from registry.inbox.tasks import list_tasks, load_task_rows, merge_rows
+from registry.models import Notice
 from registry.models import inbox as queries
 from registry.services.notifications import review_links
 from registry.services.notifications.notices import mark_seen
@@ -52,7 +52,7 @@ def inbox(request: PageRequest) -> HttpResponse:
         waiting["changed"] = load_changed_visits(by)
     listed_pages = {get_page(task.url) for task in tasks}
     changes = list(describe_changes(waiting["changed"]))
-    rows = _merge_rows([*tasks, *(change for change in changes if get_page(change.url) in listed_pages)])
+    rows = merge_rows([*tasks, *(change for change in changes if get_page(change.url) in listed_pages)])
     latest_notices = list(Notice.objects.filter(person=by)[:MAX_NOTICES]) if present.has_notices else []
     news = list_news(latest_notices, changes, listed_pages)
     if request.method == "GET" and present.has_unread and latest_notices:
@@ -91,24 +91,6 @@ def count_tasks(request: PageRequest) -> HttpResponse:
     return render(request, "console/notifications/notices_count.html", {"tasks": load_task_rows(get_user(request))})
 
 
-def load_task_rows(by: Person) -> list[ActionRow]:
-    """The API returns these too, through the setting INBOX_TASKS."""
-    granted = permissions.get_permissions(by)
-    present = queries.check_presence(by)
-    waiting = load_waiting(by, granted, present)
-    tasks = list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
-    return _merge_rows(tasks)
-
-
-def _merge_rows(tasks: list[ActionRow]) -> list[ActionRow]:
-    """Return one row for each page: its most urgent task."""
-    rows: dict[str, ActionRow] = {}
-    for task in tasks:
-        page = get_page(task.url)
-        rows[page] = _join_tasks(rows[page], task) if page in rows else task
-    return list(rows.values())
-
-
 def _get_reviewed_slug(row: ActionRow) -> str:
     slug = find_integration_slug(row.url)
     if slug and urlsplit(row.url).path == build_path("review", slug):
@@ -122,12 +104,3 @@ def _name_rounds(row: ActionRow, review_urls: dict[str, str]) -> ActionRow:
         return row
     _, separator, fragment = row.url.partition("#")
     return replace(row, url=review_url + separator + fragment)
-
-
-def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
-    """Add the other task's text. A link to a thread is taken, except where the work begins at the top."""
-    detail = f"{other.detail} " if "#thread" in other.url else ""
-    url = first.url
-    if "#thread" in other.url and "#" not in url and not first.begins_at_top:
-        url = other.url
-    return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)

@@ -5,11 +5,11 @@ from typing import Any
 
 from django.urls import reverse
 
-from console.inbox.action_rows import NEWS, ActionRow, get_page
-from console.inbox.pending_rows import MAX_ROWS
-from console.inbox.upkeep_tasks import select_stuck_reviews
 from console.notifications import notices
 from registry.design.quantities.plurals import format_count
+from registry.inbox.action_rows import NEWS, ActionRow, get_page
+from registry.inbox.pending_rows import MAX_ROWS
+from registry.inbox.upkeep_tasks import select_stuck_reviews
 from registry.models import Notice
 from registry.models.inbox import select_recently_approved
 from registry.support.page_paths import find_integration_slug

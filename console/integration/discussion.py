@@ -14,7 +14,6 @@ from console.document.comparing import marking
 from console.document.comparing.change_list import name_place
 from console.document.document_view import DocumentView
 from console.document.wording import format_value
-from console.templatetags.editing import as_text
 from console.templatetags.notes import note_html
 from registry.access import permissions
 from registry.design.record import addresses, documents
@@ -23,6 +22,7 @@ from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
+from registry.support.value_text import as_text
 
 MAX_THREADS = 200
 

@@ -296,9 +296,3 @@ EVENTS = Listing(
 )
 
 LISTINGS = {listing.page: listing for listing in (INTEGRATIONS, SYSTEMS, TEAMS, TOPICS, EVENTS)}
-
-
-def load_only(queryset: Any, *fields: str) -> Any:
-    """Load only these fields. The more columns a query has, the longer Django takes to build it."""
-    related = {field.rpartition("__")[0] for field in fields if "__" in field}
-    return queryset.select_related(None).select_related(*related).defer(None).only(*fields)

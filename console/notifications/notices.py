@@ -11,9 +11,9 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, FlagField, NumberListField, TextField
-from console.inbox.action_rows import NEWS, ActionRow
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
+from registry.inbox.action_rows import NEWS, ActionRow
 from registry.models import Notice, paginate
 from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service

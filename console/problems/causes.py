@@ -6,10 +6,10 @@ from typing import Any
 from django.db.models import Count, Min, Q
 from django.urls import reverse
 
-from console.inbox.action_rows import DISCUSSION, NEWS, ActionRow
 from console.problems.ownership import Ownership
 from registry.design.quantities.plurals import format_count
 from registry.design.rules import RULES
+from registry.inbox.action_rows import DISCUSSION, NEWS, ActionRow
 from registry.models import SurveyFinding, System
 from registry.support.shortening import shorten
 

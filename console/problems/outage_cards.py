@@ -9,6 +9,7 @@ from django.urls import reverse
 
 from console.forms.form_pages import Link
 from registry.access import permissions
+from registry.inbox.problem_rows import name_outage
 from registry.models import Integration, Person
 from registry.services.monitoring.outages import Caller, Outage
 
@@ -35,23 +36,11 @@ class Card:
 
     @property
     def title(self) -> str:
-        return build_title(self.outage)
+        return name_outage(self.outage)
 
     @property
     def url(self) -> str:
         return build_url("integration", self.outage.callers[0])
-
-
-def build_title(outage: Outage) -> str:
-    if outage.is_refusal:
-        return f"{outage.provider.name} refuses calls"
-    if outage.is_broken and outage.is_recovering:
-        return f"Calls to {outage.provider.name} failed"
-    if outage.is_broken:
-        return f"Calls to {outage.provider.name} fail"
-    if outage.is_over:
-        return f"Calls to {outage.provider.name} work again"
-    return f"Some calls to {outage.provider.name} fail"
 
 
 def build_url(page: str, caller: Caller, **query: str) -> str:

@@ -8,9 +8,9 @@ from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.inbox.action_rows import LATE, NOW, ActionRow
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.inbox.action_rows import LATE, NOW, ActionRow
 from registry.services import alerting_tokens
 from registry.services.operations import self_check
 from registry.services.operations.self_check import State

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import Model, OuterRef, Q
 
-from console.inbox.action_rows import ActionRow
+from registry.inbox.action_rows import ActionRow
 from registry.models import IndexedParty, Observation, Person, System, Team
 from registry.support.page_paths import find_integration_slug
 

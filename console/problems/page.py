@@ -13,8 +13,6 @@ from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
 from console.forms.numbers import parse_number
-from console.inbox import upkeep_tasks
-from console.inbox.action_rows import ActionRow
 from console.lists.listings import clean_param, read_cursor
 from console.problems import causes, coverage, outage_cards, own_state, ownership, promises, rows
 from console.requests import PageRequest
@@ -25,6 +23,8 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Severity
 from registry.design.record.overview import Criticality
 from registry.design.rules import RULES
+from registry.inbox import problem_rows, upkeep_tasks
+from registry.inbox.action_rows import ActionRow
 from registry.models import (
     Alert,
     DeadLetterSource,
@@ -97,7 +97,7 @@ class Sources:
 
     def read_outages(self) -> Results:
         """Outages that last are cards, not rows."""
-        minor = rows.describe_outages(outage for outage in self.all_outages if not outage.is_broken)
+        minor = problem_rows.describe_outages(outage for outage in self.all_outages if not outage.is_broken)
         return self._cut([*minor, *rows.describe_doubts(self.callers)])
 
     def read_alerts(self) -> Results:
@@ -130,13 +130,13 @@ class Sources:
         )
         waiting = waiting_sources.list_longest_waiting(self.by, limit=self.size + 1)
         unread_rows = rows.describe_unread_sources(unread.order_by("pk")[: self.size + 1])
-        return self._cut([*unread_rows, *rows.describe_dead_letters(waiting)])
+        return self._cut([*unread_rows, *problem_rows.describe_dead_letters(waiting)])
 
     def read_overrides(self) -> Results:
         overrides = (
             Override.objects.not_extended().with_own(self.by).select_related("integration", "environment", "begun_by")
         )
-        describe = partial(rows.describe_overrides, by=self.by)
+        describe = partial(problem_rows.describe_overrides, by=self.by)
         return self._page(overrides.filter(Q(ended_at=None) | Q(reviewed_at=None)), "-id", describe)
 
     def read_instances(self) -> Results:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from django.db.models import QuerySet
 from django.urls import reverse
 
-from console.inbox.action_rows import DUE, LATE, NEWS, ActionRow
+from registry.inbox.action_rows import DUE, LATE, NEWS, ActionRow
 from registry.models import Integration, PromiseSummary
 from registry.services.monitoring.promises.promise import State
 from registry.services.monitoring.promises.summaries import BATCH, RANKS

@@ -4,21 +4,18 @@ from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator
 from typing import Any
 
-from django.template.defaultfilters import pluralize
 from django.urls import reverse
 
-from console.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
 from console.problems import outage_cards
 from console.templatetags.formatting import describe_alert_state, describe_instances
-from registry.access import permissions
-from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import join_words
 from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
-from registry.models import Alert, DeadLetterSource, Observation, Override, Person, SurveyFinding
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
+from registry.models import Alert, DeadLetterSource, Observation, SurveyFinding
 from registry.services.authoring import older_versions
 from registry.services.live import lagging_instances
-from registry.services.monitoring.outages import Caller, Outage
+from registry.services.monitoring.outages import Caller
 from registry.telemetry.current import Doubt
 
 URGENT_SEVERITIES = ("critical", "high")
@@ -26,25 +23,6 @@ URGENT_SEVERITIES = ("critical", "high")
 
 def _build_url(page: str, place: Any) -> str:
     return reverse(page, args=[place.integration__slug], query={"environment": place.environment__slug})
-
-
-def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
-    for outage in outages:
-        figures = [
-            f"{caller.consumer.name}: {caller.reading.sentence} {caller.reading.period}." for caller in outage.callers
-        ]
-        yield ActionRow(
-            NOW if outage.is_broken else DUE,
-            outage.since,
-            "began",
-            "done" if outage.is_over else "error",
-            outage_cards.build_title(outage),
-            outage.environment.name,
-            " ".join(figures if outage.is_over else [*outage.causes, *figures]),
-            outage_cards.build_url("integration", outage.callers[0]),
-            "Show",
-            system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),
-        )
 
 
 def describe_doubts(callers: Iterable[Caller]) -> Iterator[ActionRow]:
@@ -88,32 +66,6 @@ def describe_alerts(alerts: Iterable[Alert], outlived: Container[Alert] = ()) ->
         )
 
 
-def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
-    for source in sources:
-        counts = []
-        if source.opened or not source.duplicates:
-            counts.append(f"{_format_capped(source.opened)} open")
-        if source.duplicates:
-            counts.append(f"{_format_capped(source.duplicates)} possible duplicate{pluralize(source.duplicates)}")
-        yield ActionRow(
-            LATE,
-            source.since,
-            "oldest",
-            "warning",
-            f"Dead letters of {source.owner.name}",
-            source.broker.environment.name,
-            f"{' and '.join(counts).capitalize()} in {source.place}",
-            reverse("source", args=[source.pk]),
-            "Investigate",
-            integration_slug=source.integration.slug if source.integration else "",
-            team_slug=source.team.slug if source.team else "",
-        )
-
-
-def _format_capped(count: int) -> str:
-    return f"more than {waiting_sources.MAX_COUNT:,}" if count > waiting_sources.MAX_COUNT else f"{count:,}"
-
-
 def describe_unread_sources(sources: Iterable[DeadLetterSource]) -> Iterator[ActionRow]:
     for source in sources:
         yield ActionRow(
@@ -128,26 +80,6 @@ def describe_unread_sources(sources: Iterable[DeadLetterSource]) -> Iterator[Act
             "Investigate",
             integration_slug=source.integration.slug if source.integration else "",
             team_slug=source.team.slug if source.team else "",
-        )
-
-
-def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[ActionRow]:
-    may_review: dict[bool, bool] = {}
-    for override in overrides:
-        has_ended = override.ended_at is not None
-        is_own = vars(override)["is_own"]
-        if has_ended and is_own not in may_review:
-            may_review[is_own] = permissions.may_review_override(by, override)
-        yield ActionRow(
-            DISCUSSION if has_ended else DUE,
-            override.ended_at or override.expires_at,
-            "ended" if has_ended else "ends",
-            "warning",
-            f"Override of {override.integration.name}",
-            override.environment.name,
-            f"{override.begun_by.name}: {override.reason}",
-            reverse("override", args=[override.integration.slug, override.pk]),
-            "Review" if has_ended and may_review[is_own] else "Show",
         )
 
 

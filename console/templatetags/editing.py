@@ -4,14 +4,15 @@ from itertools import takewhile
 from typing import Any
 from urllib.parse import quote
 
-import yaml
 from django import template
 from django.urls import reverse
 
 from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
+from registry.support.value_text import as_text
 
 register = template.Library()
+register.filter(as_text)
 CONTEXT_LENGTH = 200
 
 
@@ -21,20 +22,6 @@ def source_line_url(upload: Upload, note: Note, integration: Integration | None)
     file = f"&file={quote(note.file)}" if note.file else ""
     draft = f"&draft={integration.slug}" if integration else ""
     return f"{reverse('import-source', args=[upload.key])}?line={note.line}{file}{draft}#L{note.line}"
-
-
-@register.filter
-def as_text(value: Any) -> str:
-    """Return a value, a list of values or a whole item as text."""
-    if value in (None, "", [], {}):
-        return "not stated"
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    if isinstance(value, dict | list):
-        if isinstance(value, list) and not any(isinstance(element, dict) for element in value):
-            return ", ".join(str(element) for element in value)
-        return str(yaml.safe_dump(value, sort_keys=False, allow_unicode=True, width=100)).rstrip()
-    return str(value)
 
 
 @register.filter

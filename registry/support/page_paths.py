@@ -1,12 +1,14 @@
-"""The paths of the pages that notices link to. Django's `reverse` would load the whole console into every worker."""
+"""The pages that tasks and notices link to. Django's `reverse` would load the whole console into every worker."""
 
 import re
+from urllib.parse import urlencode
 
 PATHS = {
     "account": "/account/",
     "alerts-set-up": "/alerts/set-up/",
     "audit-log": "/trail/",
     "change-set": "/change-sets/{}/",
+    "change-set-promote": "/change-sets/{}/promote/",
     "changes": "/integrations/{}/changes/",
     "connect": "/integrations/{}/live/connect/",
     "connections": "/connections/",
@@ -25,6 +27,7 @@ PATHS = {
     "person": "/people/{}/",
     "problems": "/problems/",
     "redrive": "/dead-letters/redrives/{}/",
+    "release": "/integrations/{}/live/release/",
     "reorganisation": "/reorganise/{}/",
     "report-results": "/integrations/{}/test-results/",
     "retire": "/integrations/{}/retire/",
@@ -32,6 +35,7 @@ PATHS = {
     "roll-back": "/integrations/{}/live/roll-back/",
     "rollout": "/integrations/{}/live/rollouts/{}/",
     "source": "/dead-letters/{}/",
+    "source-destinations": "/dead-letters/{}/destinations/",
     "system": "/systems/{}/",
     "take-up": "/integrations/{}/put-aside/{}/",
     "team": "/teams/{}/",
@@ -39,8 +43,9 @@ PATHS = {
 }
 
 
-def build_path(page: str, *arguments: object) -> str:
-    return PATHS[page].format(*arguments)
+def build_path(page: str, *arguments: object, **query: str) -> str:
+    path = PATHS[page].format(*arguments)
+    return f"{path}?{urlencode(query)}" if query else path
 
 
 def find_integration_slug(path: str) -> str | None:

@@ -74,7 +74,9 @@ def test_a_silent_cut_is_recognized(source):
 
 @pytest.mark.slow
 def test_code_that_cuts_a_list_looks_at_the_rest():
-    modules = iter_modules("console", "api", "registry/formats/exporters", "registry/services/notifications")
+    modules = iter_modules(
+        "console", "api", "registry/inbox", "registry/formats/exporters", "registry/services/notifications"
+    )
     silent = {f"{path} {limit}" for path, tree in modules for limit in find_silent_cuts(tree)}
 
     assert sorted(silent - EXCEPTIONS.keys()) == [], "Use `shorten`."
@@ -115,6 +117,7 @@ def find_urls_by_limit(client, urls):
         "console",
         "api",
         "registry/dead_letters",
+        "registry/inbox",
         "registry/models",
         "registry/services",
         "registry/search",

@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 
 from django.db.models import Count, Min, Q
-from django.urls import reverse
 from django.utils import timezone
 
-from console.inbox.action_rows import DUE, LATE, ActionRow
 from registry.design.quantities.plurals import format_count
+from registry.inbox.action_rows import DUE, LATE, ActionRow
 from registry.models import ChangeSet, Person, Review
+from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 
 MAX_TASKS = 20
@@ -28,10 +28,10 @@ def build_tasks(by: Person) -> Iterator[ActionRow]:
             size += f", {change_set.breaking_count} breaking"
         urgency = LATE if change_set.due_at < timezone.now() else DUE
         text = f"{change_set.author.name}: {change_set.reason}"
-        url = reverse("change-set", args=[change_set.pk])
+        url = build_path("change-set", change_set.pk)
         yield ActionRow(urgency, change_set.due_at, "due", "edit", change_set.title, size, text, url, "Sign")
     proposals = change_sets.filter(by.has_any("write_record"), author=by, submitted_at=None).exclude(created_by=by)
     for proposal in shorten(proposals.select_related("created_by"), MAX_TASKS, "tasks"):
         text = f"{proposal.created_by.name} asks you to submit this change set."
-        url = reverse("change-set", args=[proposal.pk])
+        url = build_path("change-set", proposal.pk)
         yield ActionRow(DUE, proposal.created_at, "prepared", "edit", proposal.title, "", text, url, "Submit")

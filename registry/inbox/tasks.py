@@ -6,26 +6,50 @@ from datetime import UTC, datetime, time
 from typing import Any
 
 from django.db.models import Q
-from django.urls import reverse
 from django.utils import timezone
 
-from console.change_sets import tasks as change_set_tasks
-from console.inbox import upkeep_tasks
-from console.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow
-from console.inbox.pending_rows import MAX_ROWS, list_name_fields
-from console.lists.listings import load_only
-from console.problems import rows as problem_rows
-from console.templatetags.editing import as_text
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.design.record.field_names import name_path
+from registry.inbox import change_set_tasks, problem_rows, upkeep_tasks
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, get_page
+from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
+from registry.models import inbox as queries
 from registry.services.monitoring import outages
+from registry.support.page_paths import build_path
 from registry.support.shortening import shorten, widen
+from registry.support.value_text import as_text
 
 MAX_URGENT_SOURCES = 5
 OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
+
+
+def load_task_rows(by: Person) -> list[ActionRow]:
+    granted = permissions.get_permissions(by)
+    present = queries.check_presence(by)
+    waiting = load_waiting(by, granted, present)
+    tasks = list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
+    return merge_rows(tasks)
+
+
+def merge_rows(tasks: list[ActionRow]) -> list[ActionRow]:
+    """Return one row for each page: its most urgent task."""
+    rows: dict[str, ActionRow] = {}
+    for task in tasks:
+        page = get_page(task.url)
+        rows[page] = _join_tasks(rows[page], task) if page in rows else task
+    return list(rows.values())
+
+
+def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
+    """Add the other task's text. A link to a thread is taken, except where the work begins at the top."""
+    detail = f"{other.detail} " if "#thread" in other.url else ""
+    url = first.url
+    if "#thread" in other.url and "#" not in url and not first.begins_at_top:
+        url = other.url
+    return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
 
 
 def list_tasks(
@@ -78,7 +102,7 @@ def _build_destination_tasks(by: Person) -> Iterator[ActionRow]:
             f"Set a destination for {source.place}",
             source.broker.environment.name,
             "Until then, people on call can't redrive its messages.",
-            reverse("source-destinations", args=[source.pk]),
+            build_path("source-destinations", source.pk),
             "Set",
         )
 
@@ -94,7 +118,7 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
             review.integration__name,
             review.version,
             f"{_describe_size(review)}. " + ": ".join(filter(None, (review.author, review.change_note))),
-            reverse("review", args=[review.integration__slug]),
+            build_path("review", review.integration__slug),
             "Sign",
             begins_at_top=True,
         )
@@ -131,7 +155,7 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
             f"Redrive {format_count(job.total, 'message')} of {job.source.owner.name}",
             job.source.broker.environment.name,
             text,
-            reverse("redrive", args=[job.pk]),
+            build_path("redrive", job.pk),
             action,
         )
 
@@ -157,7 +181,7 @@ def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Act
             f"Retire {integration.name}",
             "",
             f"{integration.retirement_requested_by.name}: {integration.retirement_reason}",
-            reverse("retire", args=[integration.slug]),
+            build_path("retire", integration.slug),
             "Decide",
         )
 
@@ -178,7 +202,7 @@ def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
             name,
             "",
             "Is the design still correct? Confirm it, or start a draft.",
-            reverse("confirm", args=[slug]),
+            build_path("confirm", slug),
             "Check",
         )
 
@@ -198,7 +222,7 @@ def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[Actio
                 integration.name,
                 integration.version,
                 "Changes were requested.",
-                reverse("review", args=[integration.slug]),
+                build_path("review", integration.slug),
                 "Revise",
                 begins_at_top=True,
             )
@@ -222,6 +246,6 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
             integration.name,
             name_path(thread.path),
             f"{last.by.name}: {text}",
-            f"{reverse(page, args=[integration.slug])}#thread-{thread.pk}",
+            f"{build_path(page, integration.slug)}#thread-{thread.pk}",
             "Reply",
         )

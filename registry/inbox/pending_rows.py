@@ -4,7 +4,6 @@ from typing import Any
 
 from django.db.models import Q, QuerySet
 
-from console.lists.listings import load_only
 from registry.models import Person, RedriveJob, Review, Thread, Visit
 from registry.models.accounts.people import select_display_name
 from registry.support.shortening import shorten
@@ -62,3 +61,9 @@ def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
         *source_fields,
         *list_name_fields("requested_by"),
     )
+
+
+def load_only(queryset: Any, *fields: str) -> Any:
+    """Load only these fields. The more columns a query has, the longer Django takes to build it."""
+    related = {field.rpartition("__")[0] for field in fields if "__" in field}
+    return queryset.select_related(None).select_related(*related).defer(None).only(*fields)

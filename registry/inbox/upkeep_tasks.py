@@ -4,11 +4,10 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from django.db.models import OuterRef, QuerySet, Subquery
-from django.urls import reverse
 
-from console.inbox.action_rows import DUE, LATE, ActionRow
-from console.inbox.pending_rows import MAX_ROWS
 from registry.access import permissions
+from registry.inbox.action_rows import DUE, LATE, ActionRow
+from registry.inbox.pending_rows import MAX_ROWS
 from registry.models import (
     ChangeSetEntry,
     PendingPromotion,
@@ -20,6 +19,7 @@ from registry.models import (
     inbox,
 )
 from registry.services.live.promotions import find_undone_rollbacks
+from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 
 
@@ -36,13 +36,13 @@ def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[ActionR
     for party in shorten(inbox.select_returned_parties(by), MAX_ROWS, "tasks") if has_roll_backs else ():
         system = party.system__name or party.system_slug
         text = f"A rollback brought back {system}, whose team has no rights to this record. Name it as a party again."
-        url = reverse("design", args=[party.slug], fragment="parties")
+        url = build_path("design", party.slug) + "#parties"
         yield ActionRow(DUE, party.at, "rolled back", "warning", party.name, "", text, url, "Edit")
     if present.has_reorganisations and permissions.may_decide_reorganisations(by):
         waiting = Reorganisation.objects.filter(state=Reorganisation.State.WAITING).exclude(requested_by=by)
         for row in shorten(waiting.select_related("requested_by"), MAX_ROWS, "tasks"):
             text = f"{row.requested_by.name} would gain the right to read messages."
-            url = reverse("reorganisation", args=[row.pk])
+            url = build_path("reorganisation", row.pk)
             yield ActionRow(DUE, row.requested_at, "requested", "edit", row.title, "", text, url, "Decide")
 
 
@@ -56,7 +56,7 @@ def select_stuck_reviews() -> QuerySet[Review]:
 
 def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[ActionRow]:
     for review in reviews:
-        url = reverse("review", args=[review.integration.slug])
+        url = build_path("review", review.integration.slug)
         text = f"Its review can't finish. {review.last_check.obstacle}"
         yield ActionRow(
             LATE, review.due_at, "due", "warning", review.integration.name, review.version, text, url, "Mend"
@@ -77,9 +77,7 @@ def _build_promotion_tasks() -> Iterator[ActionRow]:
     undone_rollbacks = find_undone_rollbacks([promotion.pk for promotion in listed if promotion.had_rollback])
     for promotion in listed:
         integration, revision, environment = promotion.integration, promotion.revision, promotion.environment
-        url = reverse(
-            "release", args=[integration.slug], query={"environment": environment.slug, "version": revision.version}
-        )
+        url = build_path("release", integration.slug, environment=environment.slug, version=revision.version)
         text = f"Not live in {environment.name} yet."
         if undone := undone_rollbacks.get(promotion.pk):
             if all(earlier.rollback.withdrawn != revision for earlier in undone):
@@ -101,5 +99,5 @@ def _build_promotion_tasks() -> Iterator[ActionRow]:
             )
         elif (promotion.set_id, environment) not in listed_sets:
             listed_sets.add((promotion.set_id, environment))
-            url = reverse("change-set-promote", args=[promotion.set_id], query={"environment": environment.slug})
+            url = build_path("change-set-promote", promotion.set_id, environment=environment.slug)
             yield ActionRow(DUE, revision.approved_at, "approved", "up", promotion.set_title, "", text, url, "Promote")

@@ -1,0 +1,1 @@
+"""What waits for a person, for the console and the API."""

@@ -1,0 +1,90 @@
+"""The rows that are both in the inbox and in Problems."""
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from django.template.defaultfilters import pluralize
+
+from registry.access import permissions
+from registry.dead_letters import waiting_sources
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, ActionRow
+from registry.models import Override, Person
+from registry.services.monitoring.outages import Outage
+from registry.support.page_paths import build_path
+
+
+def name_outage(outage: Outage) -> str:
+    if outage.is_refusal:
+        return f"{outage.provider.name} refuses calls"
+    if outage.is_broken and outage.is_recovering:
+        return f"Calls to {outage.provider.name} failed"
+    if outage.is_broken:
+        return f"Calls to {outage.provider.name} fail"
+    if outage.is_over:
+        return f"Calls to {outage.provider.name} work again"
+    return f"Some calls to {outage.provider.name} fail"
+
+
+def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
+    for outage in outages:
+        figures = [
+            f"{caller.consumer.name}: {caller.reading.sentence} {caller.reading.period}." for caller in outage.callers
+        ]
+        yield ActionRow(
+            NOW if outage.is_broken else DUE,
+            outage.since,
+            "began",
+            "done" if outage.is_over else "error",
+            name_outage(outage),
+            outage.environment.name,
+            " ".join(figures if outage.is_over else [*outage.causes, *figures]),
+            build_path("integration", outage.callers[0].integration.slug, environment=outage.environment.slug),
+            "Show",
+            system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),
+        )
+
+
+def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
+    for source in sources:
+        counts = []
+        if source.opened or not source.duplicates:
+            counts.append(f"{_format_capped(source.opened)} open")
+        if source.duplicates:
+            counts.append(f"{_format_capped(source.duplicates)} possible duplicate{pluralize(source.duplicates)}")
+        yield ActionRow(
+            LATE,
+            source.since,
+            "oldest",
+            "warning",
+            f"Dead letters of {source.owner.name}",
+            source.broker.environment.name,
+            f"{' and '.join(counts).capitalize()} in {source.place}",
+            build_path("source", source.pk),
+            "Investigate",
+            integration_slug=source.integration.slug if source.integration else "",
+            team_slug=source.team.slug if source.team else "",
+        )
+
+
+def _format_capped(count: int) -> str:
+    return f"more than {waiting_sources.MAX_COUNT:,}" if count > waiting_sources.MAX_COUNT else f"{count:,}"
+
+
+def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[ActionRow]:
+    may_review: dict[bool, bool] = {}
+    for override in overrides:
+        has_ended = override.ended_at is not None
+        is_own = vars(override)["is_own"]
+        if has_ended and is_own not in may_review:
+            may_review[is_own] = permissions.may_review_override(by, override)
+        yield ActionRow(
+            DISCUSSION if has_ended else DUE,
+            override.ended_at or override.expires_at,
+            "ended" if has_ended else "ends",
+            "warning",
+            f"Override of {override.integration.name}",
+            override.environment.name,
+            f"{override.begun_by.name}: {override.reason}",
+            build_path("override", override.integration.slug, override.pk),
+            "Review" if has_ended and may_review[is_own] else "Show",
+        )
