@@ -24,7 +24,7 @@ from tests.support import template_database
 def pytest_configure(config: pytest.Config) -> None:
     """In the lanes with many tests of brokers, start one RabbitMQ for all workers."""
     is_selection = config.option.file_or_dir or config.option.markexpr or config.option.keyword
-    has_brokers = config.option.lane in ("all", "gate", "remainder", "brokers")
+    has_brokers = config.option.lane in ("all", "gate", "brokers")
     if has_brokers and not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
         stack = ExitStack()
         config.add_cleanup(stack.close)

@@ -9,7 +9,7 @@ import pytest
 from server.places import PROJECT
 from tests.source_modules import iter_modules
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.quick
 SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
 LABEL = re.compile(r"[A-Z][a-z]{2,}")
 READS_FOREIGN_TEXT = (

@@ -20,6 +20,8 @@ from tests.alerting import versions
 from tests.alerting.versions import BREAKER, SLUG, Design, name_receiver
 from tests.console import browsing
 
+pytestmark = pytest.mark.quick
+
 ALERTS = f"/integrations/{SLUG}/alerts/"
 ROUTES = "{route: {receiver: nobody}, receivers: [{name: nobody}]}"
 CHECKOUT = [name_receiver("checkout")]

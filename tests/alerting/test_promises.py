@@ -28,6 +28,8 @@ from tests.alerting.versions import SLUG, Design
 from tests.console import browsing
 from tests.reporting import send_report
 
+pytestmark = pytest.mark.quick
+
 CONTRACT = "payments-api"
 KINDS = {"settings", "service_level", "alert", "synthetic_check", "scenario", "topic", "dead_letter_queue"}
 

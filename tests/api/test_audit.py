@@ -13,6 +13,8 @@ from registry.services.operations import backups
 from tests.database import database_url
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 LOG = "/api/v1/audit-events"
 INSERT = """INSERT INTO registry_event (chain, actor_name, origin_ip, request_id, kind, subject, data)
 VALUES (%s, 'a writer', '', '', 'team.saved', 'team/a', '{}')"""

@@ -9,6 +9,8 @@ from registry.services.catalog import entries
 from tests import landscape
 from tests.change_sets import steps
 
+pytestmark = pytest.mark.quick
+
 JSON = "application/json"
 SETS = "/api/v1/change-sets"
 

@@ -5,6 +5,8 @@ import pytest
 from registry.models import Integration, Person, Revision
 from tests.api.conftest import ClientFactory
 
+pytestmark = pytest.mark.quick
+
 DETAIL = "/api/v1/integrations/orders-to-payments"
 BROKEN = "{" * 1_000
 

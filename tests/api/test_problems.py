@@ -9,6 +9,8 @@ from api import problems, urls
 from api.problems import KINDS, MEDIA_TYPE
 from tests.api.checked import CheckedClient
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("name", KINDS)
 def test_problem_type_url_serves_an_explanation(client: Client, name: str) -> None:

@@ -1,7 +1,7 @@
 """No ordinary input gives a 500: awkward text goes into every input, and then every page is opened.
 
 Forms are found on the pages, operations in the API's description, and the fields of a record in its types. The gate
-tries a sample of each. `SEEDS="1 2 3"` tries other texts.
+tries a few of each, and the group `sweeps` all. `SEEDS="1 2 3"` tries other texts.
 """
 
 import os
@@ -43,7 +43,7 @@ def own(side):
 
 
 @pytest.mark.slow
-def test_a_sample_of_all_inputs(visitor, side, texts, filler):
+def test_a_record_a_file_five_forms_and_five_operations_take_awkward_text(visitor, side, texts, filler):
     released = steps.create_released_record(visitor, texts, "orders-to-loyalty")
     steps.apply_record_files(visitor, texts)
     steps.import_file(visitor, filler, texts.random.choice(files.NAMES))

@@ -65,7 +65,6 @@ def test_all_menus_together_have_at_most_18_places(db: None) -> None:
 
 
 @pytest.mark.long("sweeps")
-@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(("kind", "count"), [("member", 6), ("operator", 6), ("auditor", 6), ("external", 5)])
 def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, count: int) -> None:
     client = sign_in(company.set_up(kind)[0])

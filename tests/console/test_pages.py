@@ -279,7 +279,6 @@ ODD = [
 
 
 @pytest.mark.long("sweeps")
-@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("text", ODD, ids=range(len(ODD)))
 @pytest.mark.parametrize(
     ("name", "parameters"),

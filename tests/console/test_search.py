@@ -13,6 +13,8 @@ from registry.models import Integration, Person, Release, SearchEntry
 from registry.services.authoring import integrations, labels
 from tests.console.browsing import markup, text
 
+pytestmark = pytest.mark.quick
+
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
 
 

@@ -5,6 +5,8 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 from django.test import Client
 
+pytestmark = pytest.mark.quick
+
 PAGE_URL = "/integrations/orders-to-payments/review/?on=sla.rto"
 ACTION = "/integrations/orders-to-payments/threads/"
 

@@ -9,7 +9,7 @@ from registry.models import Integration, System
 from registry.services.set_up import organisation
 from tests import shapes, telemetry
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 
 
 def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, list_layout_problems, monkeypatch):

@@ -10,7 +10,7 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from api.openapi import build_description
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 Picture = Callable[[Page, str], None]
 
 

@@ -14,7 +14,7 @@ from tests.e2e.conftest import WatchedContext
 from tests.e2e.journey_steps import fetch
 from tests.tools import identity_provider
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 FOLDER = Path(__file__).parents[2] / "docs/examples/company"
 REVIEW = "/integrations/orders-to-payments/review/"
 GROUPS = {

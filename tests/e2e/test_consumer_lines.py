@@ -5,6 +5,7 @@ import pytest
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("accessibility")
 def test_the_lines_are_accessible_and_fit(visit, list_layout_problems):
     def open_python(page):
         page.get_by_text("Python", exact=True).click()

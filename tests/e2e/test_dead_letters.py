@@ -98,6 +98,7 @@ def test_error_message_survives_auto_refresh(
     expect(page.get_by_text("By Otto Ops, without a reason.")).to_be_visible()
 
 
+@pytest.mark.long("accessibility")
 def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     live_server: Any,
     context: BrowserContext,

@@ -15,7 +15,7 @@ from tests.e2e.conftest import NARROW
 from tests.e2e.sessions import open_as
 from tests.e2e.writing import Author
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from tests.console.authoring.importing.imported import LIMITED
 from tests.registry.formats.importers.descriptions.proto_samples import SHOP
 from tests.registry.formats.importers.samples import PAYMENTS, SHEET
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_problems, tmp_path):

@@ -10,7 +10,7 @@ from registry.models import Integration, Person
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 PAGE = "/integrations/orders-to-payments/libraries/"
 

@@ -486,6 +486,7 @@ def unfold(page: Page) -> None:
     page.evaluate("scrollTo({top: 0, behavior: 'instant'}); new Promise(requestAnimationFrame)")
 
 
+@pytest.mark.long("accessibility")
 def test_every_section_is_accessible_and_fits(
     visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:

@@ -158,6 +158,7 @@ def test_typing_after_a_new_note_continues_its_text(visit):
     assert load_document()["notes"] == [{"title": "Plan", "section": "testing", "text": "One. Two."}]
 
 
+@pytest.mark.long("accessibility")
 def test_the_history_is_accessible_and_fits(visit, list_layout_problems):
     page, ben = visit("ann", ""), open_bens_window()
     problems = list_layout_problems(page, f"{DESIGN}history/", "draft-history-empty")

@@ -14,7 +14,7 @@ from registry.demo import files
 from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 ADDRESS = "/integrations/orders-to-payments"
 Picture = Callable[[Page, str], None]
 

@@ -12,7 +12,7 @@ from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
 from tests.registry.formats.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 Visit = Callable[..., Page]
 Picture = Callable[[Page, str], None]
 Violations = Callable[[Page], list[str]]

@@ -13,7 +13,7 @@ from tests import landscape
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 BASE = "/integrations/orders-to-payments"
 PAGES = {
     "history": f"{BASE}/changes/",
@@ -84,6 +84,7 @@ def test_versions_are_compared_and_restored_without_javascript(
     assert with_history.revisions.latest("number").document["contracts"] == landscape.build_document()["contracts"]
 
 
+@pytest.mark.long("accessibility")
 def test_every_page_is_accessible_and_fits(
     live_server: Any,
     context: BrowserContext,

@@ -249,6 +249,7 @@ def busy(demo: None) -> dict[str, object]:
     return {"hash": approved.content_hash, "rule": rule.pk, "webhook": webhook.pk, "delivery": delivery.pk}
 
 
+@pytest.mark.long("accessibility")
 @pytest.mark.parametrize(("username", "pages"), [("ann", PAGES), ("ivy", ADMINISTRATORS_PAGES)])
 def test_every_page_is_accessible_and_fits(
     visit: Callable[..., Page],

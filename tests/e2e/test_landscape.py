@@ -13,7 +13,7 @@ from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 from tests.reporting import report_minutes
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 @pytest.fixture

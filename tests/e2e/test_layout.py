@@ -7,7 +7,7 @@ from registry.models import Integration
 from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 DESIGN = "/integrations/orders-to-payments/design/"
 RETRIES = "contracts.0.policy.retry.max_retries"
 LIST_CUT_OFF = """() => {

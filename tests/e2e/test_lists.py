@@ -13,7 +13,7 @@ from tests.console.catalog.sample_records import PLACED, build_event, build_reco
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 Violations = Callable[[Page], list[str]]
 
 
@@ -100,6 +100,7 @@ def test_without_scripts_rows_are_ticked_and_sent(
         assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
+@pytest.mark.long("accessibility")
 def test_catalogs_are_accessible_and_fit(
     live_server: Any,
     context: BrowserContext,

@@ -16,7 +16,7 @@ from registry.services.live import releases
 from tests.e2e.conftest import WatchedContext
 from tests.fleet import Fleet
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 LIVE = "/integrations/orders-to-payments/live/"
 PAGES = {
     "problems": "/problems/",
@@ -37,6 +37,7 @@ ON_CALL = {"override-new": f"{LIVE}override/?environment=production", "live-on-c
 ARCHITECT = {"live-change": f"{LIVE}change/?environment=production"}
 
 
+@pytest.mark.long("accessibility")
 def test_every_page_is_accessible_and_fits(
     visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:

@@ -10,7 +10,7 @@ from registry.models import Environment, HealthPoint, Integration, TrafficMinute
 from tests.e2e.writing import Author
 from tests.reporting import report_minutes
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 DRAFT = "/integrations/delivery-slots/design/"
 
 

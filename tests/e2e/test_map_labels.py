@@ -9,7 +9,7 @@ from console.catalog.landscape_map import MAX_DRAWN_LINKS
 from registry.formats.exporters import landscape
 from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, LineStatus, System, Topic
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 LIST_COLLISIONS = """() => {
   const texts = [...document.querySelectorAll("text")].map((text) => ({ text, box: text.getBBox() }));
   const touch = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;

@@ -16,6 +16,8 @@ from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, load_document
 from tests.programs import find_program
 
+pytestmark = pytest.mark.long("editing")
+
 draft = editor_page.draft
 RETRIES = "contracts.0.policy.retry.max_retries"
 

@@ -11,7 +11,7 @@ from registry.models import Integration, Person
 from tests.e2e.sessions import open_as
 from tests.programs import find_program
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 PAGES = {"A4": (595, 842), "Letter": (612, 792)}
 
 

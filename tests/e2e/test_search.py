@@ -11,7 +11,7 @@ from registry.models import Integration, Person
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 @pytest.mark.django_db(transaction=True)

@@ -7,7 +7,7 @@ from registry.models import SignIn, SignOff
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.tools import identity_provider
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 
 
 def authenticate(page: Page) -> None:

@@ -8,7 +8,7 @@ from registry.services.authoring import revisions
 from tests.console.document.blocks import load_revision
 from tests.e2e.writing import Author, paste, use_link
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 API, POLICY = "contracts.0", "contracts.0.policy"
 ERRORS = {"402": "Do not retry", "424": "Do not retry", "504": "Retry"}
 

@@ -1,5 +1,6 @@
 """Taking a pasted secret back, in a browser."""
 
+import pytest
 from playwright.sync_api import expect
 
 from registry.models import Integration, Person
@@ -7,6 +8,7 @@ from registry.services.review import threads
 from tests.withholding.traces import KEY
 
 
+@pytest.mark.long("accessibility")
 def test_withholding_is_accessible_and_fits(visit, list_layout_problems, list_page_problems, picture):
     integration = Integration.objects.filter(current__state="in_review").earliest("slug")
     assert integration.current

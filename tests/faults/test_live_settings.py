@@ -28,7 +28,7 @@ from server.places import PROJECT
 from tests.faults import migrated
 from tests.server.front.conftest import Reader, build_request, wait_until
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("kills")]
 
 WRITERS = int(os.environ.get("WRITERS", "4"))
 WATCHERS = int(os.environ.get("WATCHERS", "12"))

@@ -37,7 +37,7 @@ from tests.drafts import save_section
 from tests.faults.racing import Action, Race, make_signing, name_outcomes
 from tests.faults.racing import race as race
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("kills")]
 
 ROUNDS = int(os.environ.get("RACES", "40"))
 """The number of rounds per test, which is enough to find the bugs in `tests/planted`. Set RACES=1000 for a

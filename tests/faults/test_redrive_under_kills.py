@@ -42,6 +42,7 @@ def test_redis_letters_take_effect_once_under_both_policies() -> None:
     assert_guarantees_hold("redis", policies=("resend", "hold"))
 
 
+@pytest.mark.long("kills")
 def test_rabbitmq_letters_take_effect_once_including_twins_without_ids() -> None:
     if not RABBITMQ.exists():
         skip_without("rabbitmq-server")

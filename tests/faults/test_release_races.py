@@ -29,7 +29,7 @@ from registry.services.review import submitting
 from tests.faults.racing import Race, make_signing, name_outcomes, race
 from tests.registry.services.live.live_steps import PATCH
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("kills")]
 
 __all__ = ["race"]
 

@@ -2,6 +2,7 @@
 
 from decimal import Decimal
 
+import pytest
 from integration_registry import Integration as SdkIntegration
 from sdk_contract.provider import Provider
 
@@ -9,6 +10,8 @@ from registry.models import TrafficTotal
 from registry.models.monitoring import history
 from registry.services.monitoring import sampling
 from tests.sdk.conftest import Change
+
+pytestmark = pytest.mark.long("sdks")
 
 
 def test_calls_that_succeed_after_a_retry_use_no_error_budget(

@@ -30,6 +30,8 @@ from tests import landscape
 from tests.database import owner_url
 from tests.sdk.conftest import ENVIRONMENT, SLUG, Change, wait_until
 
+pytestmark = pytest.mark.long("sdks")
+
 AppliedCheck = Callable[[float], float]
 
 

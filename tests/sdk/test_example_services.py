@@ -23,6 +23,8 @@ from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change, is_served, wait_until
 from tests.sdk.languages import require_java, require_node, run_command
 
+pytestmark = pytest.mark.long("examples")
+
 OPEN_SECONDS = 3
 FAILURES_TO_OPEN = 4
 TRACE_ID = "ab" * 16

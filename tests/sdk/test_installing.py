@@ -12,6 +12,8 @@ from tests.programs import find_program
 from tests.sdk.conftest import ENVIRONMENT, SLUG
 from tests.sdk.languages import require_java, require_node, run_command
 
+pytestmark = pytest.mark.long("sdks")
+
 SCRIPTS = [block.text.strip() for block in BLOCKS if block.page == "services/install.md"]
 EXAMPLE_URL = "https://registry.example.com"
 FIRST_PROGRAMS = {"python": ("first.py", "venv/bin/python first.py"), "node": ("first.cjs", "node first.cjs")}

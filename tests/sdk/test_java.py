@@ -7,10 +7,9 @@ from urllib.parse import urlencode
 
 import pytest
 from django.db import connection
-from sdk_contract.cases import Bench, Case
+from sdk_contract.cases import CASES, Bench, Case
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
-from sdk_contract.sample import OTHER_VARIANTS, SAMPLE
 
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.java_programs import find_example
@@ -85,11 +84,11 @@ def check_redirects_of_rest_client(bench: Bench) -> None:
     ], outcomes
 
 
-def test_java_sdk_passes_the_sample_of_cases(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_java_sdk_passes_every_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
     monkeypatch.setenv("CONTRACT_JDBC_URL", build_jdbc_url())
     # Cases that don't depend on the speed of a new JVM come first.
-    cases = sorted(SAMPLE, key=lambda case: case.about not in ("events", "rollouts"))
+    cases = sorted(CASES, key=lambda case: case.about not in ("events", "rollouts"))
     cases += select_cases(OTHER_FACES)
     cases.append(Case("redirects of RestClient", "calls", check_redirects_of_rest_client, frozenset()))
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
@@ -103,11 +102,6 @@ def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[st
     cases = [case for case in cases if case.about in subjects and "many short attempts" not in case.name]
     cases += select_cases(dict.fromkeys(("async", "spring", "interceptor", "filter"), "contract is gone"))
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
-
-
-@pytest.mark.long("sdks")
-def test_java_sdk_passes_the_other_variants(java: list[str]) -> None:
-    assert list_problems([*java, "integrationregistry.Harness"], OTHER_VARIANTS) == []
 
 
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:

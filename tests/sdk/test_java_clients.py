@@ -17,6 +17,8 @@ from sdk_contract.registry import TOKEN, Registry
 from tests.sdk.conftest import wait_until
 from tests.sdk.java_programs import SPRING_CLOUD_BY_BOOT, compile_program
 
+pytestmark = pytest.mark.long("sdks")
+
 HTTP_CLIENTS = ("RestClient", "RestTemplate", "WebClient", "Feign")
 INTERCEPTED = ("intercepted RestClient", "intercepted RestTemplate", "intercepted WebClient")
 TRANSPORTS = ("jdk", "simple", "apache", "netty", "filter")

@@ -6,9 +6,9 @@ import time
 from pathlib import Path
 
 import pytest
+from sdk_contract.cases import CASES
 from sdk_contract.provider import Provider
 from sdk_contract.registry import TOKEN, Registry
-from sdk_contract.sample import OTHER_VARIANTS, SAMPLE
 
 from server.places import PROJECT
 from tests.database import owner_url
@@ -27,16 +27,11 @@ def _tools() -> None:
     install_node_packages()
 
 
-def test_node_sdk_passes_the_sample_of_cases(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_sdk_passes_every_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CONTRACT_DATABASE_URL", owner_url())
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
-    cases = [*SAMPLE, *select_cases(OTHER_FACES)]
+    cases = [*CASES, *select_cases(OTHER_FACES)]
     assert list_problems(["node", str(SDK / "test" / "harness.js")], cases) == []
-
-
-@pytest.mark.long("sdks")
-def test_node_sdk_passes_the_other_variants() -> None:
-    assert list_problems(["node", str(SDK / "test" / "harness.js")], OTHER_VARIANTS) == []
 
 
 def test_node_sdk_type_check_and_unit_tests_pass() -> None:

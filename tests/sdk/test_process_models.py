@@ -26,6 +26,8 @@ from tests.sdk.conftest import wait_until
 from tests.sdk.languages import require_node
 from tests.sdk.process_examples import write_examples
 
+pytestmark = pytest.mark.long("sdks")
+
 TOO_LATE = "the last report took too long, so the latest calls may not be counted"
 
 

@@ -18,6 +18,8 @@ from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change
 from tests.sdk.languages import require_java, require_node
 
+pytestmark = pytest.mark.long("sdks")
+
 
 @pytest.fixture
 def demo(registry_url: str, provider: Provider) -> Iterator[None]:

@@ -17,6 +17,8 @@ from sdk_contract.provider import Provider, Reply
 
 from server.places import PROJECT
 
+pytestmark = pytest.mark.long("sdks")
+
 PAGES = "".join((PROJECT / "docs/services" / name).read_text("utf-8") for name in ("vendor-clients.md", "test.md"))
 LIBRARIES = ("openai", "anthropic", "stripe")
 ERRORS = (openai.APIError, anthropic.APIError, stripe.StripeError)

@@ -6,12 +6,15 @@ import shutil
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from django.test import Client
 
 from registry.models import Integration
 from server.front import front_metrics
 from tests.server.alert_tools import DEPLOYED, promtool
+
+pytestmark = pytest.mark.long("telemetry")
 
 RULES = DEPLOYED / "rules" / "registry.yml"
 ALERT_RULES: list[dict[str, Any]] = yaml.safe_load(RULES.read_text(encoding="utf-8"))["groups"][0]["rules"]

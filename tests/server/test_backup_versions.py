@@ -14,6 +14,8 @@ from server.places import PROJECT
 from tests.postgres_servers import run_postgres
 from tests.programs import skip_without
 
+pytestmark = pytest.mark.long("servers")
+
 KEYS = {"SECRET_KEY": secrets.token_hex(32), "SIGNING_KEY": secrets.token_hex(32)}
 ONLY_THESE_CLIENTS = """
 import sys

@@ -13,6 +13,8 @@ from server.places import PROJECT
 from tests.image.manual import read_script
 from tests.programs import find_program
 
+pytestmark = pytest.mark.long("servers")
+
 CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
 NEEDED = "--set=host=registry.example,image.repository=images.example/registry"
 

@@ -59,6 +59,7 @@ def test_http_leads_to_https_on_the_usual_port(root, port, redirects):
     assert ("listen 80;" in site, "308 https://registry.test$request_uri" in site) == (redirects, redirects)
 
 
+@pytest.mark.long("servers")
 @pytest.mark.parametrize("zone", ["Europe/Berlin", "America/New_York"])
 def test_systemd_backs_up_on_every_day_of_the_year(root, monkeypatch, zone):
     init(root)
@@ -69,6 +70,7 @@ def test_systemd_backs_up_on_every_day_of_the_year(root, monkeypatch, zone):
     assert len(set(re.findall(r"\(in UTC\): \w+ (2027-\S+)", output))) == 365
 
 
+@pytest.mark.long("servers")
 def test_systemd_accepts_the_units(root):
     init(root)
     folder = root / "etc/systemd/system"

@@ -17,7 +17,7 @@ from tests.database import owner_url
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
 from tests.server.sites import Site, is_up, wait_until
 
-pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True), pytest.mark.long("servers")]
 
 RUN_TASKS = """
 from django.conf import settings

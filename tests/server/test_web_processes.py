@@ -12,7 +12,7 @@ from registry.services.live import overrides, releases
 from server.launching.ports import find_free_port
 from tests.server.sites import Site, is_up, wait_until
 
-pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True), pytest.mark.long("servers")]
 
 
 @pytest.fixture

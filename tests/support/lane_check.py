@@ -18,6 +18,7 @@ TestsByLane = dict[str | None, list[str]]
 SOURCE_FOLDERS = ("api", "bench", "console", "deploy", "registry", "sdk/contract", "sdk/python", "server", "tests")
 FEATURE_FOLDER = re.compile(r"tests/(api|console|registry/services|registry)/\w+/")
 MAIN_JOB = (
+    "tests/console/document/test_typed_values.py",
     "tests/console/review/test_quick_change.py",
     "tests/api/live/test_signed_settings.py",
     "tests/console/dead_letters/test_retry_dialog.py",
@@ -46,9 +47,8 @@ class LaneCollector:
         self.tests: TestsByLane = defaultdict(list)
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
-        lane_by_id = lanes.assign_lanes(session.items)
         for test in session.items:
-            lane = lane_by_id[test.nodeid]
+            lane = lanes.find_lane(test)
             if lane and not lanes.may_have_tests(session.config.rootpath, test.path, lane):
                 lane = None
             self.tests[lane].append(test.nodeid)
@@ -82,12 +82,20 @@ def compare_groups(long_script: str) -> Iterator[str]:
         yield f"The group {group} has to be in both .ci/long and tests/support/lanes.py."
 
 
+def has_match(pattern: str, test_ids: list[str]) -> bool:
+    """A pattern is the beginning of a test's ID, and `*` stands for any text."""
+    expression = re.compile(re.escape(pattern).replace(r"\*", ".*"))
+    return any(map(expression.match, test_ids))
+
+
 def find_unmatched_patterns(tests: TestsByLane) -> Iterator[str]:
     features = {match[0] for match in map(FEATURE_FOLDER.match, list_test_ids(tests)) if match}
-    expected_patterns = {lanes.QUICK: (*MAIN_JOB, *sorted(features)), lanes.GATE: GUARANTEES, **lanes.LONG_GROUPS}
+    expected_patterns = {lanes.QUICK: (*MAIN_JOB, *sorted(features)), lanes.GATE: GUARANTEES}
+    for group in lanes.LONG_GROUPS:
+        expected_patterns[group] = ("*",)
     for lane, patterns in expected_patterns.items():
         for pattern in patterns:
-            if not lanes.has_match(pattern, tests[lane]):
+            if not has_match(pattern, tests[lane]):
                 yield f"The lane {lane} has no test that matches {pattern}"
 
 

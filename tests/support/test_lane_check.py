@@ -18,7 +18,7 @@ def test_tests_that_nothing_runs_are_named(tmp_path):
 
 
 def test_group_that_the_script_lacks_is_named():
-    groups = " ".join(lanes.LONG_GROUPS.keys() - {"kills"})
+    groups = " ".join(set(lanes.LONG_GROUPS) - {"kills"})
     [problem] = lane_check.compare_groups(f'groups="{groups}"')
     assert problem.startswith("The group kills ")
 

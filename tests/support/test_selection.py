@@ -12,6 +12,8 @@ MARKED_TESTS = """
 import base64, gzip, os, pytest
 from tests.programs import find_program
 
+pytestmark = pytest.mark.quick
+
 @pytest.mark.parametrize("body", [base64.b64encode(gzip.compress(b"text", mtime=os.getpid()))])
 def test_plain(body): pass
 
@@ -23,7 +25,11 @@ def test_shell(): find_program("sh")
 def test_sweep(): pass
 """
 BROWSER_TESTS = """
+import pytest
+
 def test_page(): pass
+
+@pytest.mark.long("accessibility")
 def test_is_accessible_and_fits(): pass
 """
 
@@ -36,9 +42,9 @@ def project(tmp_path):
     return tmp_path
 
 
-def run_pytest(project, *arguments, passed_tests=""):
-    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-ptests.support.passed_tests", "-pxdist.plugin"]
-    return run_inner_pytest(project, "-q", "-rp", *plugins, *arguments, NO_SKIPS="1", PASSED_TESTS=str(passed_tests))
+def run_pytest(project, *arguments):
+    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-pxdist.plugin"]
+    return run_inner_pytest(project, "-q", "-rp", *plugins, *arguments, NO_SKIPS="1")
 
 
 @pytest.mark.parametrize(
@@ -63,16 +69,17 @@ def test_run_has_the_selected_tests_and_skips_none(project, argument, expected):
 @pytest.mark.parametrize(
     ("folder", "mark", "counts"),
     [
-        ("design", "", [4, 6, 0]),
-        ("design", "@pytest.mark.slow", [0, 1, 9]),
-        ("services/live", "@pytest.mark.slow", [10, 0, 0]),
+        ("design", "", [10, 0]),
+        ("design", "@pytest.mark.slow", [0, 10]),
+        ("search", "", [0, 10]),
+        ("search", "@pytest.mark.quick", [10, 0]),
     ],
 )
-def test_what_a_sample_leaves_out_runs_in_the_next_lane(tmp_path, folder, mark, counts):
+def test_all_cases_run_in_the_lane_of_their_folder_or_mark(tmp_path, folder, mark, counts):
     file = tmp_path / "tests" / "registry" / folder / "test_table.py"
     file.parent.mkdir(parents=True)
     file.write_text(f"import pytest\n{mark}\n@pytest.mark.parametrize('row', range(10))\ndef test_row(row): pass")
-    outputs = [run_pytest(tmp_path, f"--lane={lane}").stdout for lane in ("quick", "gate", "remainder")]
+    outputs = [run_pytest(tmp_path, f"--lane={lane}").stdout for lane in ("quick", "gate")]
     assert [output.count("PASSED") for output in outputs] == counts
     assert len(set(re.findall(r"PASSED \S+", "".join(outputs)))) == 10
 
@@ -82,13 +89,6 @@ def test_quick_test_that_needs_a_program_fails(project):
     run = run_pytest(project, "test_sample.py")
     assert "1 failed, 2 passed" in run.stdout
     assert "A quick test can't use sh" in run.stdout
-
-
-def test_second_run_only_leaves_out_what_passed_in_the_first(project):
-    passed_tests = project / "passed.txt"
-    assert "1 passed" in run_pytest(project, "-n2", passed_tests=passed_tests).stdout
-    assert "4 passed, 1 deselected" in run_pytest(project, "--all", passed_tests=passed_tests).stdout
-    assert "3 passed" in run_pytest(project, "test_sample.py", passed_tests=passed_tests).stdout
 
 
 def test_connection_to_a_host_that_is_not_listed_fails():

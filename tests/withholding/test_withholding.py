@@ -33,6 +33,8 @@ from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision
 from tests.withholding.traces import read_answer
 
+pytestmark = pytest.mark.quick
+
 NAME = "Jürgen O'Quillfeather"
 WORD = "quillfeather"
 HOST = "brambleworth"

@@ -11,10 +11,8 @@ import sdk_contract
 from sdk_contract.__main__ import run
 from sdk_contract.cases import CASES
 from sdk_contract.registry import Registry
-from sdk_contract.sample import OTHER_VARIANTS, SAMPLE
 
 CONTRACT = Path(sdk_contract.__file__).parents[1]
-# Only the calls, to keep this fast. To run every case, use the command itself: python -m sdk_contract.
 CALL_CASES = [case for case in CASES if case.about == "calls"]
 
 
@@ -28,20 +26,14 @@ def build_command(name: str) -> list[str]:
     return [sys.executable, str(CONTRACT / f"harness_{name}.py")]
 
 
-def test_the_python_sdk_passes_the_sample_of_cases() -> None:
-    results = list(run(build_command("python"), SAMPLE, {}, jobs=8))
+def test_the_python_sdk_passes_every_case() -> None:
+    results = list(run(build_command("python"), CASES, {}, jobs=8))
     assert [
         (outcome.case.name, outcome.problem or outcome.skipped)
         for outcome in results
         if outcome.problem or outcome.skipped
     ] == []
     assert len(results) > 50
-
-
-@pytest.mark.long("sdks")
-def test_the_python_sdk_passes_the_other_variants() -> None:
-    results = run(build_command("python"), OTHER_VARIANTS, {})
-    assert [outcome for outcome in results if outcome.problem or outcome.skipped] == []
 
 
 def test_async_client_passes_the_call_cases() -> None:

@@ -4,6 +4,8 @@ import pytest
 
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 URL = "/api/v1/integrations/orders-to-payments/exports"
 
 

@@ -91,7 +91,6 @@ def test_form_content_types_are_refused(ann: Person, client_for: ClientFactory, 
 
 
 @pytest.mark.long("sweeps")
-@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.large_input
 def test_hostile_files_are_read_or_refused_without_hanging(ann: Person, client_for: ClientFactory, name: str) -> None:

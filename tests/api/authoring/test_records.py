@@ -15,6 +15,8 @@ from tests.landscape import build_document
 from tests.queries import QueryLimit
 from tests.registry.design.rules.filled_template import FILLED
 
+pytestmark = pytest.mark.quick
+
 LIST = "/api/v1/integrations"
 DETAIL = f"{LIST}/orders-to-payments"
 DRAFT = f"{DETAIL}/revisions/draft"

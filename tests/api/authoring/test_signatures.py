@@ -1,6 +1,10 @@
 """Withdrawing a signature through the API."""
 
+import pytest
+
 from registry.models import Event
+
+pytestmark = pytest.mark.quick
 
 
 def test_the_api_withdraws_only_ones_own_signature_once(review, sign, cora, ada, client_for):

@@ -12,6 +12,8 @@ from tests.api.conftest import ClientFactory
 from tests.console.catalog.sample_records import build_event, build_record, build_topic
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 TOPICS, EVENTS = "/api/v1/topics", "/api/v1/events"
 
 

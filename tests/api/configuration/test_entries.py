@@ -25,6 +25,8 @@ from tests.drafts import save_section
 from tests.landscape import get_group
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 JSON = "application/json"
 TWO_SIGNATURES = {"author": 1, "approver": 1}
 

@@ -29,7 +29,7 @@ from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 
 SOURCES = "/api/v1/dead-letters"
 State = DeadLetter.State

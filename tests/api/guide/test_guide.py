@@ -12,6 +12,8 @@ from api.openapi import build_description
 from registry.support import released_api
 from tests.tools import lint_with_redocly
 
+pytestmark = pytest.mark.quick
+
 PRIVATE_KEYWORD = re.compile(r"#/components/schemas/.+/(unit|widget|language|protocol|example_of)")
 
 

@@ -21,7 +21,6 @@ def send(client: Any, address: str, body: Any) -> Any:
     return client.post(f"{DETAIL}/{address}", body, content_type="application/json")
 
 
-@pytest.mark.slow
 def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFactory, zoe: Person) -> None:
     client = client_for(zoe)
     page = client.get(f"{DETAIL}/releases?environment=staging&size=1").json()
@@ -45,7 +44,6 @@ def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFac
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "environment")
 
 
-@pytest.mark.slow
 def test_release_is_promoted_from_another_environment(
     second: None, client_for: ClientFactory, zoe: Person, ada: Person
 ) -> None:

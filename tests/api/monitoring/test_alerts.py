@@ -13,6 +13,8 @@ from registry.services.monitoring import alerts
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text
 
+pytestmark = pytest.mark.quick
+
 WEBHOOK = "/api/v1/alerts"
 LIST = "/api/v1/integrations/orders-to-payments/alerts"
 NEVER = "0001-01-01T00:00:00Z"

@@ -13,6 +13,8 @@ from registry.services.operations import server_probes
 from tests import background
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 ALL_OK = dict.fromkeys(("postgresql", "migrations", "pool", "valkey", "worker", "beat"), "ok")
 
 

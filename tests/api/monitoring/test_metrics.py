@@ -25,6 +25,8 @@ from tests.api.conftest import TokenFactory, make_token_client
 from tests.api.monitoring.scraping import scrape_metrics
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.slow
 def test_metrics_count_integrations_reviews_and_releases(approved: Integration, client: Client) -> None:

@@ -1,7 +1,11 @@
 """Review comments through the API."""
 
+import pytest
+
 from registry.models import Notice
 from tests.queries import QueryLimit
+
+pytestmark = pytest.mark.quick
 
 BASE = "/api/v1/integrations/orders-to-payments"
 THREADS = f"{BASE}/revisions/draft/threads"

@@ -1,9 +1,13 @@
 """Verification of signatures in the API, and the public keys."""
 
+import pytest
+
 from registry.models import Integration, Person, Release, Review
 from registry.support import signing
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
+
+pytestmark = pytest.mark.quick
 
 
 def test_a_text_is_verified_by_its_hash_and_by_an_etag(

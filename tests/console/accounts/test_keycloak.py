@@ -13,6 +13,8 @@ from tests.console.accounts.identity_provider import get_redirect_url, start_sig
 from tests.console.accounts.steps import is_signed_in
 from tests.tools.keycloak import run_keycloak
 
+pytestmark = pytest.mark.long("servers")
+
 IN_ID_TOKEN = {"id.token.claim": "true", "multivalued": "true"}
 MAPPERS = {
     "oidc-group-membership-mapper": {"claim.name": "groups", "full.path": "true"},

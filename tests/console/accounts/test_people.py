@@ -26,6 +26,8 @@ from tests.console.accounts.steps import (
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
 
 

@@ -22,6 +22,8 @@ from tests.console.accounts.steps import (
 from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 
 def count_failures(reason: str) -> float:
     return REGISTRY.get_sample_value("registry_sign_in_failures_total", {"reason": reason}) or 0

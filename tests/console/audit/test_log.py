@@ -11,6 +11,8 @@ from registry.services.notifications import webhooks
 from tests import letters
 from tests.console.browsing import sign_in, text
 
+pytestmark = pytest.mark.quick
+
 
 def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
     broker = letters.create_broker(Environment.objects.get(slug="production"))

@@ -9,6 +9,8 @@ from django.test import Client
 from registry.design.record import documents
 from registry.models import Integration, Person
 
+pytestmark = pytest.mark.quick
+
 PAGE = "/integrations/orders-to-payments/exports/"
 
 

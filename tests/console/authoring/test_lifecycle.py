@@ -13,6 +13,8 @@ from registry.services.live import instances
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
 
+pytestmark = pytest.mark.quick
+
 RETIRE_URL = "/integrations/orders-to-payments/retire/"
 
 

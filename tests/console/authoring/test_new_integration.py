@@ -12,6 +12,8 @@ from tests.console import browsing
 from tests.console.browsing import markup, sign_in
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def browser(client: Client, ann: Person, integration: Integration) -> Client:

@@ -14,6 +14,8 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.slow
+
 EDIT = "/integrations/orders-to-payments/edit"
 
 

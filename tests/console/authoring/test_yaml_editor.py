@@ -14,6 +14,8 @@ from tests.console.document.blocks import SCRIPT, parse, read_text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.slow
+
 YAML = "/integrations/orders-to-payments/edit/yaml/"
 
 

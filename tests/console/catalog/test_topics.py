@@ -12,6 +12,8 @@ from tests.console.catalog.sample_records import PLACED, SCHEMA, build_event, bu
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture
 def shared(catalog: landscape.Catalog, ann: Person) -> list[Integration]:

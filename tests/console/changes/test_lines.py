@@ -10,6 +10,8 @@ from console.changes.lines import build_hunks, format_json_pair, render
 from registry.design.diff import compare
 from registry.design.record import documents
 
+pytestmark = pytest.mark.quick
+
 
 def build_schema(**properties: str) -> str:
     return json.dumps({"type": "object", "properties": {name: {"type": kind} for name, kind in properties.items()}})

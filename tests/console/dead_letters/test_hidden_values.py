@@ -32,7 +32,7 @@ from tests.letters import collect
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 
 KEY, FAILURE_TEXT = "order-of-cora", "cora@example.com has no card"
 MASKED = ["orderId", "dead-letter-reason"]

@@ -16,7 +16,7 @@ from tests.console.browsing import markup, sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 
 SECRET = "cora@example.com"
 

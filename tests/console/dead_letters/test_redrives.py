@@ -30,6 +30,8 @@ from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.conftest import in_waves as in_waves
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 TOPIC = "orders.events"
 UNPROCESSABLE = "HTTP 400 VALIDATION_ERROR"
 

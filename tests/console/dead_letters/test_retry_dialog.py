@@ -24,6 +24,8 @@ from tests.console.dead_letters.team_source import valkey as valkey
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 
+pytestmark = pytest.mark.quick
+
 
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
     valkey.xgroup_destroy(RETRY, "audit")
@@ -47,7 +49,6 @@ def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey,
     assert [rule.topic for rule in source.destinations.all()] == [TOPIC], "The missing stream isn't accepted."
 
 
-@pytest.mark.slow
 def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, ops_on_call):
     dialog = open_dialog(ops_on_call, source)
     assert "Only a lead or an administrator can allow it" in text(dialog)
@@ -57,13 +58,11 @@ def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, 
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
 def test_a_form_cannot_name_a_place_that_was_not_offered(source, lead):
     send(lead, open_dialog(lead, source), **{f"to:origin:{TOPIC}": RETRY})
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
 def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consumer(source, valkey, lead):
     destinations.add(source, topic=TOPIC, by=lead)
     destinations.add(source, topic=RETRY, origin=TOPIC, consumer="billing", by=lead)
@@ -78,7 +77,6 @@ def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consume
     assert consumption.record_reading(job) is None, "The topic's other groups never read."
 
 
-@pytest.mark.slow
 def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, valkey, lead):
     destinations.add(source, topic=RETRY, by=lead)
     add_letters(valkey, source, 2)
@@ -94,7 +92,6 @@ def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, va
     assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
-@pytest.mark.slow
 def test_a_broker_that_does_not_answer_changes_nothing(source, lead):
     dialog = open_dialog(lead, source)
     Broker.objects.update(url="redis://127.0.0.1:1")
@@ -103,13 +100,11 @@ def test_a_broker_that_does_not_answer_changes_nothing(source, lead):
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
 def test_a_rate_that_is_no_number_sends_nothing(source, lead):
     assert "Write 1 to 60,000" in text(send(lead, open_dialog(lead, source), rate_per_minute="fast"))
     assert not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
 def test_many_messages_go_in_waves_that_wait_only_briefly(source, valkey, lead):
     add_letters(valkey, source, 60, **{"kafka_dlt-original-topic": TOPIC})
     send(lead, open_dialog(lead, source, origin=TOPIC), rate_per_minute="60000")
@@ -120,7 +115,6 @@ def test_many_messages_go_in_waves_that_wait_only_briefly(source, valkey, lead):
     assert (sending.advance(job.pk), sending.advance(job.pk)) == (0, 10)
 
 
-@pytest.mark.slow
 def test_under_the_earlier_rule_one_approval_covers_destination_and_redrive(source, valkey, lead, zoe):
     Environment.objects.update(second_person="by_design")
     dialog = open_dialog(lead, source, origin=TOPIC)
@@ -133,7 +127,6 @@ def test_under_the_earlier_rule_one_approval_covers_destination_and_redrive(sour
     assert Event.objects.filter(kind="source.destination_confirmed").count() == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rule", "mode", "count", "edited", "asks"),
     [
@@ -165,7 +158,6 @@ def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
     assert [save("qa"), save("live", is_production=True), save("upgraded")] == ["never", "many", "always"]
 
 
-@pytest.mark.slow
 def test_people_see_six_states(source, valkey, lead):
     first, second, third, _ = source.letters.order_by("pk")
     actions.park(source, [first.pk], reason="Later", by=lead)
@@ -197,7 +189,6 @@ def test_bindings_match_as_in_rabbitmq(kind, pattern, key, matches):
     assert is_match(kind, pattern, key) == matches
 
 
-@pytest.mark.slow
 def test_going_back_after_a_retry_only_says_that_nothing_is_open(source, valkey, lead):
     send(lead, open_dialog(lead, source))
     background.drive_redrives()

@@ -8,6 +8,8 @@ from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision
 
+pytestmark = pytest.mark.quick
+
 NOTE = "Refunds wait for a day. " * 10 + "Read [the runbook](https://wiki.example/a) first."
 
 

@@ -5,6 +5,8 @@ import pytest
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, run_command
 from tests.drafts import save_section
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture
 def block(draft, ann):

@@ -15,7 +15,7 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock, PlainForm, load_revision, read_text, run_command
 from tests.drafts import save_section
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.quick]
 CONTRACT = "contracts[payments-api]"
 OPERATION = f"{CONTRACT}.operations[create-payment]"
 

@@ -5,6 +5,8 @@ from bs4 import BeautifulSoup
 
 from tests.console.browsing import sign_in, text
 
+pytestmark = pytest.mark.quick
+
 SLUG = "/integrations/orders-to-payments"
 
 

@@ -19,6 +19,8 @@ from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 State = DeadLetter.State
 REVIEW_URL = "/integrations/orders-to-payments/review/"

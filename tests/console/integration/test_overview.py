@@ -20,7 +20,7 @@ from tests.queries import QueryLimit
 from tests.reporting import report_minutes
 from tests.telemetry import Calls, observe
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 
 
 @pytest.fixture

@@ -22,6 +22,8 @@ from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import PATCH, approve_next
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 SLUG = "orders-to-payments"
 LIVE = f"/integrations/{SLUG}/live/"
 

@@ -9,6 +9,8 @@ from console.manual import help_links
 from console.urls import urlpatterns
 from tests.console.manual.parsing import Document
 
+pytestmark = pytest.mark.quick
+
 ROUTES = [str(pattern.pattern) for pattern in urlpatterns]
 
 

@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 
+import pytest
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -10,6 +11,8 @@ from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
 from tests.console.browsing import sign_in, text
 from tests.landscape import Catalog
+
+pytestmark = pytest.mark.quick
 
 PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 

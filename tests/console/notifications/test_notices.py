@@ -14,6 +14,8 @@ from registry.services.notifications import webhooks
 from tests import background
 from tests.console.browsing import markup
 
+pytestmark = pytest.mark.quick
+
 WEBHOOK = {"name": "Chat", "url": "https://hooks.example.com/registry", "kinds": ["review.signed"], "is_active": "on"}
 
 

@@ -16,6 +16,8 @@ from tests.registry.services.live.live_steps import approve_next
 from tests.reporting import SLUG, report_minutes, send_report
 from tests.telemetry import SLOW, Calls, observe
 
+pytestmark = pytest.mark.quick
+
 
 def list_cards(person):
     return sign_in(person).get("/problems/").context["cards"]

@@ -16,6 +16,8 @@ from tests import drafts, landscape
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW = f"{BASE}/submit/", f"{BASE}/review/"
 Signs = Callable[..., None]

@@ -14,6 +14,8 @@ from tests import database, landscape, letters, telemetry
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 SET_UP = {"name": "Acme", "own_name": "Ada Adams", "environments": "Dev, QA, Prod", "review_mode": "alone"}
 NEW = "/integrations/new/"
 SIDES = {"consumer": "Web shop", "consumer_team": "Shop", "provider": "Stripe", "is_external": "on", "start": "rest"}

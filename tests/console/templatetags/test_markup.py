@@ -5,6 +5,8 @@ from django.template import engines
 
 from registry.design.record.findings import Problem
 
+pytestmark = pytest.mark.quick
+
 TEXT = '"><script>'
 
 

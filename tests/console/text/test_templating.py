@@ -11,6 +11,8 @@ from registry.models import Integration, Person, Revision
 from registry.services.authoring import integrations
 from registry.support.errors import Invalid
 
+pytestmark = pytest.mark.quick
+
 BIDI_TEXT = "up to \u202e0005\u202c euro"
 VISIBLE_TEXT = "up to ⟨U+202E⟩0005⟨U+202C⟩ euro"
 

@@ -17,6 +17,8 @@ from tests.letters import count_imbalance, set_second_person_limit
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 State = DeadLetter.State
 
 

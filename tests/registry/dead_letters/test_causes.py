@@ -20,6 +20,8 @@ from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 LISTENER = """org.springframework.kafka.listener.ListenerExecutionFailedException: Listener failed
 \tat org.springframework.kafka.listener.KafkaMessageListenerContainer.run(KafkaMessageListenerContainer.java:1)
 """

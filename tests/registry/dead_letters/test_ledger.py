@@ -12,6 +12,8 @@ from tests import letters
 from tests.letters import count_imbalance
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 State = DeadLetter.State
 TRANSITIONS: dict[str, frozenset[str]] = {
     State.OPEN: frozenset(

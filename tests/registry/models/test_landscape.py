@@ -20,6 +20,8 @@ from tests import landscape
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 Make = Callable[..., Integration]
 
 

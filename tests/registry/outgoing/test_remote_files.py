@@ -12,6 +12,8 @@ from registry.outgoing import remote_files
 from registry.outgoing.remote_files.git_hosts import locate
 from tests.registry.formats.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 
+pytestmark = pytest.mark.quick
+
 
 def read(url, credential=""):
     return read_folder(remote_files.open_folder(url, credential, settings.SOURCE_NETWORKS))

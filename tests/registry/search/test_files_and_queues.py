@@ -9,6 +9,8 @@ from tests import letters
 from tests.console.browsing import sign_in
 from tests.landscape import create_person
 
+pytestmark = pytest.mark.quick
+
 NAMES = {
     "<YMMDD><FileID>.otf": "70102001.otf",
     "settlement-{date}.csv": "/inbound/settlement-2027-01-02.csv",

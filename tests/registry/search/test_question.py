@@ -7,6 +7,8 @@ from hypothesis import strategies as st
 from registry.search import question
 from registry.search.question import Term
 
+pytestmark = pytest.mark.quick
+
 
 def parse_terms(text: str) -> list[str]:
     return [" ".join(term.words) + ("" if term.is_exact else "*") for term in question.parse(text).terms]

@@ -11,6 +11,8 @@ from registry.services.review import approvals
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 MOVE = ("move", "payment-service", "platform")
 
 

@@ -116,6 +116,7 @@ def test_files_and_sheets_give_what_each_release_made_of_them(send):
         pytest.fail("\n".join(problems), pytrace=False)
 
 
+@pytest.mark.long("released")
 def test_a_sheet_that_a_release_imported_creates_nothing_again(send, ann):
     imports = []
     for recording in RECORDING.values():

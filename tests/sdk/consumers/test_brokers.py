@@ -17,7 +17,7 @@ pytestmark = pytest.mark.brokers
 EVENTS = CASES["events"]
 
 
-@pytest.fixture(params=["rabbitmq", "redis"])
+@pytest.fixture(params=[pytest.param("rabbitmq", marks=pytest.mark.long("sdks")), "redis"])
 def connect(request):
     if request.param == "rabbitmq":
         return partial(RabbitQueues, request.getfixturevalue("rabbitmq_url"), uuid4().hex)

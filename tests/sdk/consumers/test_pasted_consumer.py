@@ -76,7 +76,7 @@ class Shop:
             return [name for (name,) in database.execute("SELECT name FROM auth_group ORDER BY id")]
 
 
-@pytest.fixture(params=["rabbitmq", "redis"])
+@pytest.fixture(params=[pytest.param("rabbitmq", marks=pytest.mark.long("sdks")), "redis"])
 def kind(request):
     return request.param
 

@@ -124,7 +124,6 @@ def test_invalid_file_shows_an_error_and_is_not_stored(browser: Client, content:
 
 
 @pytest.mark.long("sweeps")
-@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.parametrize("way", ["file", "text"])
 @pytest.mark.large_input

@@ -13,6 +13,8 @@ from registry.models import Integration
 from registry.services.authoring import landscape_imports, uploads
 from tests.console.authoring.importing.imported import load_draft, load_roles
 
+pytestmark = pytest.mark.quick
+
 SHEET = "Source,Target,Method,Status\nLedger,Bank,SFTP PGP,Live\nKiosk,Prices,REST,*Retired*\n"
 FIRST_ROW = f"{uploads.PASTED}, line 1"
 CORRECTED = SHEET.replace("SFTP PGP", "file")

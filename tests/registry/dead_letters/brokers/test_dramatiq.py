@@ -13,7 +13,7 @@ from tests.registry.dead_letters.brokers.applications import read_work, wait_for
 from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog, submit
 from tests.registry.dead_letters.brokers.on_call import founder as founder
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 
 def test_tasks_get_all_their_tries_again_and_are_recognized_if_they_fail(founder, urls, monkeypatch, tmp_path):

@@ -16,7 +16,7 @@ from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers.broker_kinds import QUEUES, WORLDS
 from tests.registry.dead_letters.brokers.worlds import generate_name, wait_until
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from tests.registry.dead_letters.brokers.on_call import add_broker, open_dialog,
 from tests.registry.dead_letters.brokers.on_call import founder as founder
 from tests.tools import jars
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 
 def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(founder, urls, tmp_path):

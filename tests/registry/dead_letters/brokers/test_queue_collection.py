@@ -24,7 +24,7 @@ from tests.letters import count_imbalance
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import ClassicWorld, Message, QuorumWorld, SqsWorld, World, wait_until
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 TWIN: Message = (b'{"order": 1}', (), None, "")
 """A message without an ID. All messages of this kind are identical."""

@@ -20,7 +20,7 @@ from tests.registry.dead_letters.brokers.applications import TOOLS, read_work, w
 from tests.registry.dead_letters.brokers.topics import create_topics
 from tests.tools import jars
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 FIELDS = [{"name": name, "type": "string"} for name in ("number", "email", "currency", "country")]
 SCHEMA = json.dumps({"type": "record", "name": "Order", "namespace": "shop", "fields": FIELDS})

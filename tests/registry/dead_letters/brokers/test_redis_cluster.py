@@ -13,7 +13,7 @@ from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
 from tests.registry.dead_letters.brokers.worlds import wait_until
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 SLOTS = 16_384
 

@@ -29,7 +29,7 @@ from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld
 from tests.registry.formats.dialects.certificates import Authority
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 HOST = "127.0.0.1"
 Save = Callable[..., Broker]

@@ -39,6 +39,8 @@ from tests import background, letters
 from tests.letters import collect, count_imbalance
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 TIMEOUT_HEADERS = {
     "dead-letter-exception-class-name": "TimeoutError",
     "dead-letter-reason": "No answer after 2000 ms",

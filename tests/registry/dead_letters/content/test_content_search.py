@@ -19,7 +19,7 @@ from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 ORDER = {"order": {"number": "A-1042", "total": 19.90, "gift": True}, "city": "Zürich", "email": "pat@example.com"}
 HEADERS = (
     ("x-tenant", b"nl"),

@@ -9,6 +9,8 @@ from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedHeader
 from registry.dead_letters.content.payloads import PlainPayload
 
+pytestmark = pytest.mark.quick
+
 ORDER = {
     "id": 7,
     "customer": {"email": "ann@example.com", "name": "Ann"},

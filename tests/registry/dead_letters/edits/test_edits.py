@@ -16,6 +16,8 @@ from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.quick
+
 ENVELOPE = {"specversion": "1.0", "id": "evt-1", "source": "/orders", "type": "order.placed"}
 HEADERS = [["traceparent", "00-1"], ["tenant", "blue"], ["ce_id", "evt-1"], ["x-death", [{"count": 1}]]]
 DISPLAYED_HEADERS = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt-1"), ("x-death", '[{"count": 1}]')]

@@ -14,8 +14,6 @@ from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather
 from tests.registry.dead_letters.redrives.redriving import list_states
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def other_source(source, approved, ops_on_call):

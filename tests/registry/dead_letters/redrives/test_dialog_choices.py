@@ -1,6 +1,5 @@
 """How many messages a person redrives, which group they belong to, and how rows are told apart."""
 
-import pytest
 from django.urls import reverse
 
 from registry.dead_letters.connecting import places
@@ -11,8 +10,6 @@ from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.brokers.on_call import open_dialog, open_retry, submit
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import run_cycles
-
-pytestmark = pytest.mark.slow
 
 
 def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):

@@ -29,7 +29,6 @@ FAILURE = {"original_id": "1-0", "group": "billing", "error": "No price"}
 DISPLAY_MAPPING = {"error_message_header": "$.error", "attempts_header": "attempts", "failed_at_header": "$.timestamp"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mapping", [{}, DISPLAY_MAPPING])
 @pytest.mark.parametrize("removed_names", [[], ["error", "original_id"]])
 def test_redis_entry_only_loses_the_fields_that_its_source_names(source, stream, start_redrive, mapping, removed_names):

@@ -19,8 +19,6 @@ from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream
 
-pytestmark = pytest.mark.slow
-
 
 def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
     messages = [

@@ -9,8 +9,6 @@ from tests import letters
 from tests.registry.dead_letters.redrives.progressing import build_returned_message, gather
 from tests.registry.dead_letters.redrives.redriving import list_states, release_lease
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def job(source, start_redrive):

@@ -22,7 +22,6 @@ from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers
 
 
-@pytest.mark.slow
 def test_plan_reports_counts_warnings_and_rate(
     source: DeadLetterSource, ops_on_call: Person, approved: Integration
 ) -> None:
@@ -54,7 +53,6 @@ def test_plan_reports_counts_warnings_and_rate(
     assert first.state == "open"
 
 
-@pytest.mark.slow
 def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource, ops_on_call: Person) -> None:
     """The latest edit of each message is checked. Messages that weren't checked don't count as valid."""
     broken, sound, unknown, as_it_came = (
@@ -73,7 +71,6 @@ def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource
     assert make_plan(source, Selector(letters=(as_it_came.pk,)), by=ops_on_call).failing_schema == 1
 
 
-@pytest.mark.slow
 def test_skipped_letters_are_excluded_from_other_plan_counts(source: DeadLetterSource, ops_on_call: Person) -> None:
     now = timezone.now()
     sendable = factories.create_letter(source, died_at=now - timedelta(hours=2))
@@ -232,7 +229,6 @@ def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> N
     assert Selector(until=now).select(source).count() == 0
 
 
-@pytest.mark.slow
 def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = factories.create_letter(source, message="HTTP 400 for order 1", key=b"order-1")
     make_plan(source, Selector(), by=ops_on_call)
@@ -253,7 +249,6 @@ def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Per
     assert len(many) == len(few) <= 20
 
 
-@pytest.mark.slow
 def test_plan_never_compares_each_message_with_each_key(source: DeadLetterSource, ops_on_call: Person) -> None:
     """PostgreSQL can't estimate how many messages have a destination, so it would choose a nested loop for a join."""
     now, keys = timezone.now(), [f"order-{number:02}" for number in range(20)]

@@ -1,6 +1,5 @@
 """Whoever starts a redrive is told its result once, and whenever it needs a person."""
 
-import pytest
 from django.urls import reverse
 
 from registry.brokers import BrokerMessage
@@ -10,8 +9,6 @@ from registry.services.audit import chat_messages
 from tests import letters
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
-
-pytestmark = pytest.mark.slow
 
 
 def list_reports():

@@ -15,8 +15,6 @@ from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives.progressing import run_cycles, wait
 from tests.registry.dead_letters.redrives.redriving import get_future_time, list_states
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def letter(source, start_redrive):

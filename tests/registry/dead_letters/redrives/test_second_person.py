@@ -10,8 +10,6 @@ from tests import landscape, letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def unapproved(source, start_redrive):

@@ -67,7 +67,6 @@ def test_letter_is_resent_with_its_body_and_tracking_headers(
     assert [move.became for move in letter.moves.all()] == ["open", "queued", "publishing", "published"]
 
 
-@pytest.mark.slow
 def test_letter_without_its_original_body_is_sent_only_if_edited(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -86,7 +85,6 @@ def test_letter_without_its_original_body_is_sent_only_if_edited(
     assert placeholder.state == "open"
 
 
-@pytest.mark.slow
 def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     letters = [factories.create_letter(source) for _ in range(20)]
@@ -101,7 +99,6 @@ def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, sta
     assert stream.read_ids() == [letter.wire_id for letter in letters]
 
 
-@pytest.mark.slow
 def test_cancelling_a_redrive_reopens_waiting_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -124,7 +121,6 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).ends_at) == (0, 1, None)
 
 
-@pytest.mark.slow
 def test_critical_redrive_waits_for_a_second_approver(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -143,7 +139,6 @@ def test_critical_redrive_waits_for_a_second_approver(
     assert list(kinds) == ["redrive.requested", "redrive.approved", "redrive.finished"]
 
 
-@pytest.mark.slow
 def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -158,7 +153,6 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     assert drive(job).state == "finished"
 
 
-@pytest.mark.slow
 def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -188,7 +182,6 @@ def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     assert stream.read_ids() == [early.wire_id, other.wire_id, early.wire_id, late.wire_id]
 
 
-@pytest.mark.slow
 def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     """The search text was valid when the redrive was created, but is too short for the current rules."""
     letter = factories.create_letter(source)
@@ -220,7 +213,6 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
         sending.advance(job.pk)
 
 
-@pytest.mark.slow
 def test_undelivered_letter_of_an_ended_redrive_is_reopened(
     source: DeadLetterSource,
     stream: Stream,
@@ -259,7 +251,6 @@ def select_messages(job: RedriveJob) -> RedriveJob:
     return job
 
 
-@pytest.mark.slow
 def test_refused_letter_is_not_overtaken_by_the_same_key(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -281,7 +272,6 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
     ]
 
 
-@pytest.mark.slow
 def test_redrive_waits_for_an_older_letter_in_another_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -296,7 +286,6 @@ def test_redrive_waits_for_an_older_letter_in_another_redrive(
     assert stream.read_ids() == [old.wire_id, young.wire_id]
 
 
-@pytest.mark.slow
 def test_do_not_retry_letters_are_skipped_unless_overridden(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -311,7 +300,6 @@ def test_do_not_retry_letters_are_skipped_unless_overridden(
     assert stream.read_ids() == [good.wire_id, bad.wire_id]
 
 
-@pytest.mark.slow
 def test_newest_edit_is_sent_after_second_approval(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -328,7 +316,6 @@ def test_newest_edit_is_sent_after_second_approval(
     assert (message["tenant"], message["message-id"]) == ("red", letter.wire_id)
 
 
-@pytest.mark.slow
 def test_letter_with_a_deleted_payload_is_skipped(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -339,7 +326,6 @@ def test_letter_with_a_deleted_payload_is_skipped(
     assert (stream.read_ids(), list_states(source)) == ([intact.wire_id], ["open", "presumed_resolved"])
 
 
-@pytest.mark.slow
 def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     for _ in range(5):
         factories.create_letter(source)
@@ -410,7 +396,6 @@ def test_only_the_requester_starts_a_drafted_redrive(
         jobs.start(job, by=ops_on_call)
 
 
-@pytest.mark.slow
 def test_single_drive_call_advances_every_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -422,7 +407,6 @@ def test_single_drive_call_advances_every_redrive(
     assert background.drive_redrives() == 0
 
 
-@pytest.mark.slow
 def test_letter_that_does_not_return_is_presumed_resolved(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:

@@ -15,6 +15,8 @@ from . import proxies
 from .cases import check_cases
 from .rendering import render_sample
 
+pytestmark = pytest.mark.long("formats")
+
 
 @pytest.mark.parametrize(
     ("dialect", "extra_cases"),

@@ -18,6 +18,8 @@ from . import flaky, proxies
 from .certificates import Authority
 from .rendering import render, render_sample, retry_changes
 
+pytestmark = pytest.mark.long("formats")
+
 PROXIES = {"envoy": proxies.envoy, "nginx": proxies.nginx, "haproxy": proxies.haproxy}
 GRPC_KEY = (("idempotency-key", "order-7"),)
 Start = Callable[..., AbstractContextManager[proxies.Proxy]]

@@ -13,6 +13,8 @@ from tests.tools import jars
 
 from .rendering import render, retry_changes
 
+pytestmark = pytest.mark.long("formats")
+
 PROGRAM = Path(__file__).with_name("Resilience4j.java")
 CASES: dict[str, tuple[dict[str, Any], str]] = {
     "full": ({"jitter": "full"}, ""),

@@ -6,12 +6,16 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from tests.registry.design.rules.sample import SAMPLE
 from tests.tools import jars
 
 from .rendering import render
+
+pytestmark = pytest.mark.long("formats")
 
 PROGRAM = Path(__file__).with_name("SmallRye.java")
 RETRIES: dict[str, dict[str, Any]] = {

@@ -1,5 +1,6 @@
 """Diagrams as Mermaid text, checked with Mermaid's own parser."""
 
+import pytest
 import yaml
 
 from registry.design.record import DesignRecord, documents
@@ -10,6 +11,8 @@ from server.places import PROJECT
 from tests import tools
 from tests.registry.formats.exporters.diagram_examples import NAMES, collect_examples
 from tests.strategies import records
+
+pytestmark = pytest.mark.long("formats")
 
 DEMO = PROJECT / "registry" / "demo" / "integrations"
 

@@ -23,6 +23,8 @@ from tests.registry.dead_letters.brokers import servers
 from tests.registry.formats.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 
+pytestmark = pytest.mark.quick
+
 Check = Callable[..., str]
 LOOPBACK = (ip_network("127.0.0.0/8"),)
 DAILY = {"file_pattern": "prices-{date}.csv", "schedule": "daily at 02:30 UTC"}

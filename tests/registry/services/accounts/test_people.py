@@ -10,6 +10,8 @@ from registry.services.accounts.people import Access
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 
+pytestmark = pytest.mark.quick
+
 
 def invite_sam(*, by):
     return people.invite(username="sam", name="Sam Stone", email="sam@example.com", access=Access(), by=by)

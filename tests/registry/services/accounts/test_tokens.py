@@ -12,6 +12,8 @@ from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.queries import QueryLimit
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture
 def speaking_for(catalog: landscape.Catalog) -> dict[str, Any]:

@@ -12,6 +12,8 @@ from registry.services.audit import events, integrity
 from registry.services.authoring import integrations
 from registry.support import origin
 
+pytestmark = pytest.mark.quick
+
 SECOND = "chain = 'orders-to-payments' AND sequence = 2"
 
 

@@ -27,6 +27,8 @@ from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
 from tests.change_sets.sample_changes import FEW_RETRIES, get_contract, reword
 
+pytestmark = pytest.mark.quick
+
 
 def start(consumer, by):
     provider = starting.Side("provider", "payment-service")

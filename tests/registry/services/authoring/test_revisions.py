@@ -22,6 +22,8 @@ from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
 from tests.drafts import save_section
 
+pytestmark = pytest.mark.quick
+
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}
 WARNED = landscape.build_document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
 

@@ -11,7 +11,7 @@ from registry.services.background import back_off, turns
 from tests import letters
 from tests.faults.neighbours.servers import Server
 
-pytestmark = pytest.mark.usefixtures("empty_cache")
+pytestmark = [pytest.mark.usefixtures("empty_cache"), pytest.mark.quick]
 
 
 def test_the_pause_doubles_up_to_a_minute():

@@ -12,7 +12,7 @@ from registry.services.operations import delivery_problems
 from server.config.connection_urls import parse_mail_url
 from tests.faults.neighbours.servers import Server, answer_smtp
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.quick]
 
 
 @pytest.fixture

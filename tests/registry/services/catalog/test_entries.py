@@ -9,6 +9,8 @@ from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
 from tests.drafts import save_section
 
+pytestmark = pytest.mark.quick
+
 
 def test_team_is_created_and_updated_by_slug(ada: Person, cora: Person, paul: Person) -> None:
     catalogs.save_team(slug="checkout", name="Checkout", leads=[cora], by=ada)

@@ -12,6 +12,8 @@ from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import submit
 from tests.registry.services.change_sets.samples import FACT
 
+pytestmark = pytest.mark.quick
+
 
 def submit_as_set(draft, by):
     draft.refresh_from_db()

@@ -10,6 +10,8 @@ from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import API, SLUG
 from tests.registry.services.change_sets.samples import FACT
 
+pytestmark = pytest.mark.quick
+
 
 def test_only_an_architect_starts_a_set(zoe):
     with pytest.raises(NotAllowed, match="Only architects can start a change set"):

@@ -147,7 +147,6 @@ def test_another_person_reviews_an_ended_override(override: Override, oncall: Pe
         overrides.review(override, by=zoe)
 
 
-@pytest.mark.slow
 def test_override_carries_over_to_a_newly_approved_revision(
     approved: Integration, production: Environment, override: Override, ann: Person, sign: Any
 ) -> None:
@@ -162,7 +161,6 @@ def test_override_carries_over_to_a_newly_approved_revision(
     assert body["revision"] == "1.1"
 
 
-@pytest.mark.slow
 def test_override_ends_if_incompatible_with_the_new_revision(
     approved: Integration, production: Environment, oncall: Person, ann: Person, sign: Any
 ) -> None:
@@ -182,7 +180,6 @@ def test_override_ends_if_incompatible_with_the_new_revision(
     assert Event.objects.filter(kind="override.ended", actor=None).count() == 1
 
 
-@pytest.mark.slow
 def test_override_survives_a_rollback(
     approved: Integration, production: Environment, override: Override, ann: Person, zoe: Person, sign: Any
 ) -> None:
@@ -228,18 +225,15 @@ def add_timeout(override, minutes):
     )
 
 
-@pytest.mark.slow
 def test_adding_to_an_override_does_not_shorten_it(override):
     assert add_timeout(override, minutes=5).expires_at == override.expires_at
 
 
-@pytest.mark.slow
 def test_adding_to_an_expired_override_does_not_bring_its_values_back(override, monkeypatch):
     monkeypatch.setattr(timezone, "now", lambda: override.expires_at)
     assert add_timeout(override, minutes=5).patch["contracts"]["payments-api"].keys() == {"timeouts"}
 
 
-@pytest.mark.slow
 def test_the_same_values_for_longer_extend_an_override(approved, production, override, oncall):
     extended = overrides.begin(
         approved, production, patch=PATCH, reason="Still down", minutes=120, by=oncall, adds=True

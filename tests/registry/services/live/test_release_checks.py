@@ -119,7 +119,6 @@ def test_a_version_that_the_previous_environment_never_served_is_not_promoted(ap
     assert (checks["promotion"], checks["instances"]) == ("failed", "not_checked")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("used", [{"release": 1}, {"release": 2, "content_hash": "0" * 64}], ids=["older", "other"])
 def test_an_instance_with_other_settings_forbids_a_promotion(approved, catalog, ada, zoe, used):
     staging = catalog.environments["staging"]
@@ -129,7 +128,6 @@ def test_an_instance_with_other_settings_forbids_a_promotion(approved, catalog, 
     assert check_release(approved, "later")["instances"] == "failed"
 
 
-@pytest.mark.slow
 def test_instances_say_nothing_about_a_version_that_they_are_not_served(approved, catalog, ada, ann):
     catalogs.save_environment(slug="later", name="Later", promoted_from=catalog.environments["staging"], by=ada)
     report(catalog, "staging")

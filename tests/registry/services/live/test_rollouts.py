@@ -28,7 +28,6 @@ from tests.registry.services.live.watching import fleet as fleet
 from tests.registry.services.live.watching import watch_rollout
 
 
-@pytest.mark.slow
 def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> None:
     before = fleet.read_served_settings()
     rollout = fleet.start(percent=50)
@@ -45,7 +44,6 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
     assert (first.kind, first.actor, last.kind, last.actor) == ("rollout.started", fleet.by, "release.published", None)
 
 
-@pytest.mark.slow
 def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
@@ -138,7 +136,6 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
     assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
-@pytest.mark.slow
 def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann: Person) -> None:
     approver, on_call, architect = (
         make_token_client(
@@ -174,7 +171,6 @@ def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann:
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
-@pytest.mark.slow
 def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> None:
     approver, release = sign_in(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}
@@ -200,27 +196,23 @@ def test_an_alert_in_another_environment_does_not_roll_the_rollout_back(fleet, o
     assert watch_rollout(rollout) == "running"
 
 
-@pytest.mark.slow
 def test_an_alert_that_is_not_critical_does_not_stop_a_rollout(fleet, oncall):
     rollout = fleet.start()
     safeguarded.report(oncall, minutes=0, severity="high")
     assert watch_rollout(rollout) == "running"
 
 
-@pytest.mark.slow
 def test_an_alert_that_ended_long_ago_does_not_stop_a_rollout(fleet, oncall):
     safeguarded.report(oncall, minutes=-60)
     fleet.integration.alerts.update(ended_at=timezone.now() - timedelta(minutes=30))
     assert watch_rollout(fleet.start()) == "running"
 
 
-@pytest.mark.slow
 def test_an_instance_that_is_behind_takes_no_part_in_a_rollout(fleet):
     fleet.report("stuck", IntegrationReport(1, counters={"payments-api": Counters(100, 0)}))
     assert fleet.start().total_instances == 4
 
 
-@pytest.mark.slow
 def test_a_rollout_goes_back_if_only_the_previous_version_still_reports(fleet):
     rollout = fleet.start()
     fleet.call()
@@ -228,14 +220,12 @@ def test_a_rollout_goes_back_if_only_the_previous_version_still_reports(fleet):
     assert watch_rollout(rollout, is_due=True) == "rolled_back"
 
 
-@pytest.mark.slow
 def test_a_rollout_is_judged_by_its_own_tolerance(fleet):
     rollout = fleet.start(tolerance_percent=40)
     fleet.call(failures=30)
     assert watch_rollout(rollout) == "running"
 
 
-@pytest.mark.slow
 def test_a_rollout_serves_the_address_of_its_environment(fleet):
     fleet.start()
     contracts = fleet.read_served_settings()["rollout"]["contracts"]

@@ -54,7 +54,6 @@ def get_served_version() -> str:
     return release.revision.version
 
 
-@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, zoe: Person) -> None:
     report(oncall)
@@ -69,7 +68,6 @@ def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, z
     assert "zoe" in notified, "who released it did not roll it back"
 
 
-@pytest.mark.slow
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(
     "alert",
@@ -87,7 +85,6 @@ def test_first_version_is_not_rolled_back(approved: Integration, oncall: Person)
     assert get_served_version() == "1.0"
 
 
-@pytest.mark.slow
 def test_without_agreement_the_page_offers_to_roll_back(
     second: Integration, oncall: Person, zoe: Person, mallory: Person
 ) -> None:
@@ -147,7 +144,6 @@ def test_calls_that_failed_before_any_alert_count_as_trouble(
     assert get_served_version() == expected
 
 
-@pytest.mark.slow
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(
     ("failure_shares", "expected"),
@@ -187,7 +183,6 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     assert re.search(r'"By">\s*the registry\s*<', sign_in(oncall).get("/environments/production/").text)
 
 
-@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
     approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: landscape.Signs

@@ -52,7 +52,6 @@ def get_served_version(environment: Environment) -> str:
     return newest.revision.version if newest else ""
 
 
-@pytest.mark.slow
 def test_an_approval_releases_only_where_approval_is_enough(second: Revision, place: dict[str, Environment]) -> None:
     assert {slug: get_served_version(environment) for slug, environment in place.items()} == {
         "local": "1.1",
@@ -63,7 +62,6 @@ def test_an_approval_releases_only_where_approval_is_enough(second: Revision, pl
     assert approval.details["releases"] == {"local": 2, "staging": 2}
 
 
-@pytest.mark.slow
 def test_promotion_serves_the_previous_environments_version(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person, approved: Integration
 ) -> None:
@@ -79,7 +77,6 @@ def test_promotion_serves_the_previous_environments_version(
         releases.promote(approved, place["staging"], by=zoe)
 
 
-@pytest.mark.slow
 def test_publishing_cannot_bypass_the_promotion_policy(
     approved: Integration, place: dict[str, Environment], ann: Person, ada: Person, zoe: Person, sign: Any
 ) -> None:
@@ -101,7 +98,6 @@ def test_environments_cannot_promote_in_a_circle(place: dict[str, Environment], 
         Environment.objects.filter(slug="staging").update(release_policy="promote")
 
 
-@pytest.mark.slow
 def test_rolling_back_is_a_new_release_with_a_reason(
     second: Revision, place: dict[str, Environment], zoe: Person
 ) -> None:
@@ -121,7 +117,6 @@ def test_rolling_back_is_a_new_release_with_a_reason(
         releases.roll_back(first, by=zoe, reason="Again")
 
 
-@pytest.mark.slow
 def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, Environment], zoe: Person) -> None:
     due_at = timezone.now() + SOON
     scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe, reason="After the sale")
@@ -142,7 +137,6 @@ def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, E
     assert (event.actor, event.details["scheduled_by"]) == (None, "zoe")
 
 
-@pytest.mark.slow
 def test_scheduled_release_can_be_cancelled(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person
 ) -> None:
@@ -159,7 +153,6 @@ def test_scheduled_release_can_be_cancelled(
     schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("offset", [timedelta(0), -SOON, timedelta(days=93)])
 def test_past_or_distant_due_time_is_refused(
     second: Revision, place: dict[str, Environment], zoe: Person, offset: timedelta
@@ -168,7 +161,6 @@ def test_past_or_distant_due_time_is_refused(
         schedules.schedule(second, place["production"], due_at=timezone.now() + offset, by=zoe)
 
 
-@pytest.mark.slow
 def test_scheduled_release_never_replaces_a_newer_version(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, sign: Any
 ) -> None:
@@ -189,7 +181,6 @@ def test_scheduled_release_never_replaces_a_newer_version(
     assert get_served_version(place["production"]) == "1.2"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("meanwhile", ["retired", "no longer an approver"])
 def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, meanwhile: str
@@ -208,7 +199,6 @@ def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
         ScheduledRelease.objects.update(state="waiting", ended_at=None)
 
 
-@pytest.mark.slow
 def test_a_promotion_stays_pending_until_its_own_environment_has_the_version(second, place, zoe):
     releases.publish(second, place["local"], by=zoe)
     assert PendingPromotion.objects.get().environment == place["production"]
@@ -223,7 +213,6 @@ def chain(approved, ada):
     return sandbox, catalogs.save_environment(slug="later", name="Later", promoted_from=sandbox, by=ada)
 
 
-@pytest.mark.slow
 def test_overdue_releases_are_made_in_the_order_of_their_times(approved, chain, zoe):
     sandbox, later = chain
     due_at = timezone.now() + SOON
@@ -234,7 +223,6 @@ def test_overdue_releases_are_made_in_the_order_of_their_times(approved, chain, 
     assert schedules.release_due(at=last.due_at) == 2
 
 
-@pytest.mark.slow
 def test_a_promotion_is_only_scheduled_after_the_release_that_it_needs(approved, chain, zoe):
     sandbox, later = chain
     first = schedules.schedule(approved.in_force, sandbox, due_at=timezone.now() + SOON, by=zoe)
@@ -242,7 +230,6 @@ def test_a_promotion_is_only_scheduled_after_the_release_that_it_needs(approved,
         schedules.schedule(approved.in_force, later, due_at=first.due_at, by=zoe)
 
 
-@pytest.mark.slow
 def test_a_first_version_waits_for_its_promotion_to_production(review, catalog, sign):
     Environment.objects.filter(slug="production").update(
         release_policy="promote", promoted_from=catalog.environments["staging"]
@@ -251,7 +238,6 @@ def test_a_first_version_waits_for_its_promotion_to_production(review, catalog, 
     assert [pending.environment.slug for pending in PendingPromotion.objects.all()] == ["production"]
 
 
-@pytest.mark.slow
 def test_a_promotion_does_not_serve_what_the_previous_environment_lacks(approved, second, place, ada, zoe):
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
     assert releases.promote(approved, later, by=zoe).revision.version == "1.0"

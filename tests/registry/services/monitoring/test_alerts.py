@@ -5,6 +5,8 @@ import pytest
 from registry.services.monitoring import alerts
 from registry.support.errors import NotAllowed
 
+pytestmark = pytest.mark.quick
+
 
 def test_an_architect_cannot_report_alerts(ann):
     with pytest.raises(NotAllowed, match="Only administrators and people on call can report alerts"):

@@ -14,6 +14,8 @@ from registry.services.monitoring import sampling
 from tests.landscape import Catalog
 from tests.reporting import send_report
 
+pytestmark = pytest.mark.quick
+
 FAST, SLOW = LATENCY_BUCKETS_MS.index(100), LATENCY_BUCKETS_MS.index(1_000)
 
 

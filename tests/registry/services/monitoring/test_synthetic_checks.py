@@ -24,6 +24,8 @@ from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape, letters
 from tests.landscape import Catalog
 
+pytestmark = pytest.mark.quick
+
 CONTRACT = "payments-api"
 
 

@@ -26,6 +26,8 @@ from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import background, states
 
+pytestmark = pytest.mark.quick
+
 
 class Receiver:
     """A real server that records requests, and responds as configured."""

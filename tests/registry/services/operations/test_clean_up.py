@@ -2,11 +2,14 @@
 
 from datetime import timedelta
 
+import pytest
 from django.contrib.sessions.models import Session
 from django.utils import timezone
 
 from registry.models import Notice, SignIn
 from registry.services.operations import clean_up
+
+pytestmark = pytest.mark.quick
 
 
 def test_sessions_mail_files_and_notices_expire_on_schedule(ann, settings, tmp_path):

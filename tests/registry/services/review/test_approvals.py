@@ -349,7 +349,6 @@ def test_delegation_uses_the_given_time(cora: Person, mia: Person) -> None:
     assert Delegation.objects.in_force(at).get() == delegation
 
 
-@pytest.mark.slow
 def test_nobody_signs_for_a_deactivated_holder(review, cora, mia, ada):
     delegate(cora, mia)
     people.set_active(cora, is_active=False, by=ada)
@@ -357,14 +356,12 @@ def test_nobody_signs_for_a_deactivated_holder(review, cora, mia, ada):
         sign_as(review, "consumer_lead", mia)
 
 
-@pytest.mark.slow
 def test_a_delegation_is_of_no_use_to_a_third_person(review, cora, paul, mia):
     delegate(cora, paul)
     with pytest.raises(NotAllowed, match="Only a lead"):
         sign_as(review, "consumer_lead", mia)
 
 
-@pytest.mark.slow
 def test_a_delegate_who_moved_to_another_team_does_not_sign(review, catalog, cora, mia):
     delegate(cora, mia)
     mia.memberships.update(team=catalog.teams["payments"])
@@ -372,7 +369,6 @@ def test_a_delegate_who_moved_to_another_team_does_not_sign(review, catalog, cor
         sign_as(review, "consumer_lead", mia)
 
 
-@pytest.mark.slow
 def test_a_signature_for_someone_else_is_not_carried_over_as_ones_own(review, ann, cora, mia):
     delegate(cora, mia)
     sign_as(review, "consumer_lead", mia)
@@ -381,7 +377,6 @@ def test_a_signature_for_someone_else_is_not_carried_over_as_ones_own(review, an
     assert [offer.carries for offer in permissions.list_role_offers(mia, second) if offer.allowed] == [None]
 
 
-@pytest.mark.slow
 def test_delegations_can_follow_each_other_without_a_gap(cora, paul, mia):
     middle = delegate(cora, mia, starts_at=timezone.now() + timedelta(days=1))
     delegate(cora, paul, ends_at=middle.starts_at)
@@ -389,7 +384,6 @@ def test_delegations_can_follow_each_other_without_a_gap(cora, paul, mia):
     assert Delegation.objects.count() == 3
 
 
-@pytest.mark.slow
 def test_deleting_a_rule_keeps_the_others(ada):
     kept = save_rule(ada, name="Kept", weight=20)
     approvals.delete_rule(save_rule(ada), by=ada)

@@ -31,7 +31,6 @@ def alone(new_rules, ann, ada):
     organisation.change(review_mode="alone", by=ada)
 
 
-@pytest.mark.slow
 def test_the_author_and_one_approver_approve_a_change_of_wording(approved, new_rules, ann, zoe):
     review = submit(ann, **reword(approved))
     assert (review.requirement["is_wording"], review.requirement["minimums"]) == (True, TWO)
@@ -52,7 +51,6 @@ def test_the_rule_for_wording_adds_no_approver_for_someone_who_works_alone(appro
     assert submit(ann, **reword(approved)).is_alone
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("condition", "minimums"), [({}, TWO), ({"touches": ["overview"]}, ALL_FIVE)])
 def test_wording_comes_before_rules_that_do_not_watch_its_section(approved, new_rules, ann, ada, condition, minimums):
     approvals.save_rule(name="Strict", weight=1, minimums=ALL_FIVE, **condition, by=ada)
@@ -82,7 +80,6 @@ def test_a_new_api_description_is_no_wording(approved, new_rules, ann):
     assert review.requirement["minimums"] == ALL_FIVE
 
 
-@pytest.mark.slow
 def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rules, ann):
     review = submit(ann, **reword(approved))
     record = review.record.model_copy(update={"sla": review.record.sla.model_copy(update={"support_hours": "Never"})})
@@ -91,7 +88,6 @@ def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rule
     assert revised.requirement["minimums"] == ALL_FIVE
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("criticality", ["low", "medium", "high", "critical"])
 def test_the_rest_template_is_approved_alone_without_a_justification(draft, alone, ann, criticality):
     draft = save(draft, build_rest_record(criticality), ann)
@@ -126,7 +122,6 @@ def test_one_justification_covers_the_warnings_without_their_own(draft, new_rule
     assert review.justifications == dict.fromkeys(keys, "All.") | {keys[0]: "Own."}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("slug", ["orders-to-payments", "another"])
 def test_files_need_justifications_exactly_when_the_console_does(draft, alone, ann, ada, slug):
     request = plans.PlanRequest({f"{slug}.yaml": yaml.safe_dump(build_record_with_warnings())}, submit=True, force=True)

@@ -16,8 +16,6 @@ from tests import landscape, letters
 from tests.drafts import save_section
 from tests.registry.services.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
 
-pytestmark = pytest.mark.slow
-
 TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}
 REVIEW_PAGE = "/integrations/orders-to-payments/review/"
 

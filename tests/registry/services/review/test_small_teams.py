@@ -27,8 +27,6 @@ from tests.registry.services.review.signing_steps import (
     submit,
 )
 
-pytestmark = pytest.mark.slow
-
 TWO = {"author": 1, "approver": 1}
 TEAMLESS_PROVIDER = {name: text for name, text in PROVIDER.items() if name != "team"}
 

@@ -37,7 +37,6 @@ def open_thread(review: Review, by: Person, path: str = RETRIES, **fields: Any) 
     return threads.open_thread(review.revision, path=path, by=by, **(defaults | fields))
 
 
-@pytest.mark.slow
 def test_the_last_signature_waits_for_open_threads(
     review: Review, cora: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
@@ -72,7 +71,6 @@ def test_opener_or_approver_resolves_a_thread_and_a_reply_reopens(
     ]
 
 
-@pytest.mark.slow
 def test_accepting_a_proposal_starts_the_next_round(
     review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:
@@ -168,7 +166,6 @@ def other_draft(review, ann):
     return integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann).current
 
 
-@pytest.mark.slow
 def test_an_approval_leaves_the_threads_of_another_integration_open(review, other_draft, zoe, sign):
     threads.open_thread(other_draft, path="", text="Why now?", by=zoe)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
@@ -176,14 +173,12 @@ def test_an_approval_leaves_the_threads_of_another_integration_open(review, othe
     assert (Review.objects.get().state, Thread.objects.get().is_resolved) == ("approved", False)
 
 
-@pytest.mark.slow
 def test_an_approval_leaves_the_comments_on_another_integration_pending(review, other_draft, cora, sign):
     comment = pending.add(other_draft, text="Why now?", by=cora)
     sign(review)
     assert list(PendingComment.objects.all()) == [comment]
 
 
-@pytest.mark.slow
 def test_an_approver_does_not_resolve_an_objection_to_their_own_text(review, ann, cora):
     ann.groups.add(landscape.get_group("approvers"))
     thread = open_thread(review, cora)

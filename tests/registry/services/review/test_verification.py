@@ -90,7 +90,6 @@ TAMPERING = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("statement", TAMPERING.values(), ids=TAMPERING)
 def test_tampering_in_the_database_is_detected(signed: Review, without_triggers: Break, statement: str) -> None:
     without_triggers(statement)
@@ -236,7 +235,6 @@ FORGERIES: dict[str, tuple[str, Callable[[Path], object]]] = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("expected", "forge"), FORGERIES.values(), ids=FORGERIES)
 def test_altered_bundle_fails_its_check_even_with_new_checksums(
     signed: Review, tmp_path: Path, expected: str, forge: Callable[[Path], object]

@@ -9,6 +9,8 @@ from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
+pytestmark = pytest.mark.quick
+
 set_up = partial(organisation.set_up, name="Acme", own_name="Ada Adams", environments=["Live"], review_mode="alone")
 
 

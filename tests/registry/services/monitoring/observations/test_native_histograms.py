@@ -6,11 +6,14 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import httpx
+import pytest
 
 from registry.models import Measurement
 from registry.telemetry.summary import Summary
 from tests import telemetry
 from tests.registry.services.monitoring.observations.waiting import wait_until
+
+pytestmark = pytest.mark.long("telemetry")
 
 CONTENT_TYPE = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
 METRIC = "http_client_request_duration_seconds"

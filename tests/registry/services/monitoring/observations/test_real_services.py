@@ -25,7 +25,7 @@ from tests.registry.dead_letters.brokers import servers
 from tests.registry.services.monitoring.observations.waiting import wait_until
 from tests.tools import jars
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("telemetry")]
 
 
 class Provider(BaseHTTPRequestHandler):

@@ -22,6 +22,8 @@ from tests.console.browsing import sign_in, text
 from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, histogram, istio, opentelemetry
 from tests.telemetry import list_entries
 
+pytestmark = pytest.mark.long("telemetry")
+
 CONSUMER, PROVIDER = "order-service", "payment-service"
 WEEK = [*range(-180 * 3_600, -900, 300), *range(-900, 1, 60)]
 GRPC = {"request_protocol": "grpc"}
