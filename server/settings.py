@@ -63,6 +63,7 @@ CSRF_TRUSTED_ORIGINS = hosts.parse_origins(env_list("CSRF_TRUSTED_ORIGINS"))
 
 INSTALLED_APPS = [
     "registry",
+    "registry.document",
     "console",
     "api",
     "django.contrib.admin.apps.SimpleAdminConfig",  # server.urls loads the admin, which only the web process needs
@@ -113,7 +114,7 @@ WSGI_APPLICATION = "server.wsgi.application"
 
 TEMPLATES = [
     {
-        "BACKEND": "console.text.templating.VisibleTemplates",
+        "BACKEND": "console.templating.VisibleTemplates",
         "NAME": "django",
         "DIRS": [PROJECT / "templates"],
         "APP_DIRS": True,
@@ -126,8 +127,6 @@ TEMPLATES = [
         },
     },
 ]
-# PDF and Word print the console's page, also for the API, which doesn't import the console.
-CHAPTER_WRITER = "console.document.printing.chapters.write_chapters"
 
 # --- servers -----------------------------------------------------------------------------------------------------
 

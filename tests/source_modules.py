@@ -11,3 +11,7 @@ def iter_modules(*folders):
             if "node_modules" in path.parts:
                 continue
             yield path.relative_to(PROJECT).as_posix(), ast.parse(path.read_text())
+
+
+def list_templates():
+    return sorted([*PROJECT.glob("templates/**/*.html"), *PROJECT.glob("registry/document/templates/**/*.html")])

@@ -12,6 +12,7 @@ from tests.source_modules import iter_modules
 pytestmark = pytest.mark.quick
 SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
 LABEL = re.compile(r"[A-Z][a-z]{2,}")
+TEMPLATE_DECISION = r"""\{% (?:el)?if [^%]*(?:==|!=) ["'](?:[A-Z][a-z]|[a-z]+ [a-z]{4})"""
 READS_FOREIGN_TEXT = (
     # Documents and notes that people wrote.
     "registry/formats/importers/",
@@ -95,7 +96,9 @@ def test_no_sentence_decides_a_state_in_python():
             if isinstance(node, ast.ImportFrom):
                 names |= {alias.name for alias in node.names} & names_by_module.get(node.module or "", set())
         if not path.startswith(READS_FOREIGN_TEXT):
-            decisions[path] = find_decisions(tree, names, has_labels=path.startswith("console/"))
+            decisions[path] = find_decisions(
+                tree, names, has_labels=path.startswith(("console/", "registry/document/"))
+            )
 
     assert {path: places for path, places in decisions.items() if places} == {}
 
@@ -103,7 +106,8 @@ def test_no_sentence_decides_a_state_in_python():
 @pytest.mark.parametrize(
     ("files", "decision"),
     [
-        ("templates/**/*.html", r"""\{% (?:el)?if [^%]*(?:==|!=) ["'](?:[A-Z][a-z]|[a-z]+ [a-z]{4})"""),
+        ("templates/**/*.html", TEMPLATE_DECISION),
+        ("registry/document/templates/**/*.html", TEMPLATE_DECISION),
         (
             "static/js/**/*.js",
             r"""(?:textContent|innerText|message)(?:\??\.\w+\(\))*(?: [=!]== |\.(?:includes|startsWith)\()["'`]\w""",

@@ -16,8 +16,8 @@ from api import etags, ignored_params, query_params
 from api.endpoints import Endpoint, get_integration, get_version
 from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe, query_parameter
 from api.problems import ApiError
+from registry.document import downloads
 from registry.formats import exporters
-from registry.services.authoring import exports
 
 NAMES = [exporter.name for exporter in exporters.EXPORTERS]
 PARAMETERS = (
@@ -70,7 +70,7 @@ class Export(Endpoint):
         if not exporter.protocol:
             ignored_params.note(request, "contract")
         version = get_version(owner, params["version"] or ("in-force" if owner.in_force_id else "draft"))
-        file = exports.build_download(version, exporter, params["contract"])
+        file = downloads.build_download(version, exporter, params["contract"])
         if file is None:
             fix = "The Exports tab of the integration lists its files."
             raise ApiError("not-found", f"Version {version} has no content for this file.", fix=fix)

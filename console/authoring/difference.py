@@ -3,7 +3,7 @@
 from django.http import HttpResponse
 
 from console.comparisons.comparison_page import render_comparison
-from console.document.comparing.description_changes import list_description_changes
+from console.document.description_changes import list_description_changes
 from console.integration import subject
 from console.requests import PageRequest
 from registry.models import Version, to_version

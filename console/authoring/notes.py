@@ -7,11 +7,11 @@ from django.shortcuts import render
 from django.views.decorators.clickjacking import xframe_options_sameorigin
 from django.views.decorators.http import require_POST, require_safe
 
+from console.document.notes import note_html
 from console.forms.action_forms import ActionForm
 from console.forms.form_pages import FormData
 from console.integration import subject
 from console.requests import PageRequest
-from console.templatetags.notes import note_html
 
 MAX_PREVIEW_LENGTH = 200_000
 FRAME_POLICY = (

@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from console.forms.sealing import seal, unseal
 from registry.design.merge import MergeResult, Side, merge
 from registry.design.quantities.plurals import join_words
 from registry.design.record import documents
+from registry.document.sealing import seal, unseal
 from registry.models import Person, Revision
 from registry.services.authoring import revisions
 from registry.support.errors import Conflict, Stale

@@ -8,9 +8,9 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.catalog.dependencies import Dependency
-from console.icons import render_icon
 from console.integration import status
 from registry.design.quantities.plurals import join_words
+from registry.document.icons import render_icon
 from registry.formats.exporters.landscape import Agreement
 from registry.models import Integration
 from registry.models.monitoring.health import Health, select_health

@@ -13,8 +13,6 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.accounts import single_sign_on
 from console.current_user import get_user
 from console.error_pages import get_status
-from console.fields.quantity_fields import explain_problem, parse_value
-from console.fields.text import format_for_control, parse_control
 from console.forms.action_forms import ActionForm, FlagField, NumberListField, TextField
 from console.requests import PageRequest
 from registry.access import permissions, scoping
@@ -22,6 +20,8 @@ from registry.design.change_sets.edits import NO_ITEMS, Edit
 from registry.design.change_sets.summaries import SEPARATOR, Line, Summary
 from registry.design.record.field_names import name_path
 from registry.design.record.findings import Problem
+from registry.document.fields.quantity_fields import explain_problem, parse_value
+from registry.document.fields.text import format_for_control, parse_control
 from registry.models import ChangeSet, ChangeSetEntry, Role
 from registry.services.accounts.identities import Identity
 from registry.services.change_sets import previews, reading

@@ -5,12 +5,12 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from console.charts import message_picture, policy_picture
-from console.document.comparing.change_list import ListedChange, list_changes
-from console.document.document_view import DocumentView
-from console.document.reading.assembling import draw_document
+from console.document.screen_view import ScreenView
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels
+from registry.document.comparing.change_list import ListedChange, list_changes
+from registry.document.pictures import message_picture, policy_picture
+from registry.document.reading.assembling import draw_document
 from registry.services.authoring.verdicts import apply_own_rules
 from registry.services.real_calls import withhold_praise
 
@@ -34,7 +34,7 @@ class Comparison:
     ) -> None:
         self.changes = compare(before, after)
         self.verdict = verdict or apply_own_rules(judge_records(before, after, changes=self.changes))
-        self.view = DocumentView(after, before, self.verdict, slug=slug)
+        self.view = ScreenView(after, before, self.verdict, slug=slug)
         self._unlisted_effects = () if verdict else self.verdict.definition_effects
 
     @cached_property

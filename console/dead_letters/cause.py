@@ -11,13 +11,13 @@ from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
 from console.requests import PageRequest
-from console.text import visible_text
 from registry.access import permissions
 from registry.dead_letters import trends
 from registry.dead_letters.advice import STILL_FAILING, advise
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.redrives.route import load_route
+from registry.document.text import visible_text
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, count_capped
 from registry.models.dead_letters.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline

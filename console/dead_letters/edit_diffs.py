@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 
-from console.changes import lines, words
-from console.changes.alignment import Budget
-from console.changes.html import LineBudget, wrap_in
-from console.text import visible_text
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
+from registry.document.changes import lines, words
+from registry.document.changes.alignment import Budget
+from registry.document.changes.html import LineBudget, wrap_in
+from registry.document.text import visible_text
 from registry.models import DeadLetter, PayloadEdit
 from registry.support.errors import Conflict
 

@@ -15,7 +15,6 @@ from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
-from console.fields.lists import split_values
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors, get_form_status
 from console.lists.listings import clean_param
@@ -26,6 +25,7 @@ from registry.dead_letters import design_drafts, destinations
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.collection.reading_modes import describe_risk
 from registry.dead_letters.connecting import places
+from registry.document.fields.lists import split_values
 from registry.models import Broker, DeadLetterSource, Person, Team
 from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 from registry.support.errors import Conflict, Invalid

@@ -7,11 +7,11 @@ from django import forms
 from django.conf import settings
 from django.http import QueryDict
 
-from console.fields.lists import escape_value, split_values
 from console.forms.common import SLUG_HELP
 from console.forms.numbers import parse_number
 from registry.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
+from registry.document.fields.lists import escape_value, split_values
 from registry.models import Broker, DeadLetterSource, Environment
 from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 

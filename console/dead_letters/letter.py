@@ -22,7 +22,6 @@ from console.forms.action_forms import ActionForm, NumberField, TextField, TextL
 from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
-from console.text import visible_text
 from registry.access import permissions
 from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import actions, duplicates, edits, failure_headers, lineages, sources
@@ -31,6 +30,7 @@ from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.dead_letters.redrives.route import load_route
+from registry.document.text import visible_text
 from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import Conflict, DomainError

@@ -1,1 +1,1 @@
-"""The design record as one document, in which it is written and read. See ADR 40."""
+"""The pages on which the document is written and read. `registry.document` draws it."""

@@ -2,7 +2,7 @@
 
 from django.urls import reverse
 
-from console.document.chapters import CHAPTER_OF_SECTION
+from registry.document.chapters import CHAPTER_OF_SECTION
 from registry.models import Integration
 
 

@@ -10,14 +10,14 @@ from django.views.decorators.http import require_POST
 
 from console.authoring import descriptions, exports, presence
 from console.current_user import get_user
-from console.document.block_form import BlockForm
 from console.document.links import build_section_url
-from console.document.reading.assembling import draw_document
 from console.document.version_view import VersionView
 from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import scoping
+from registry.document.block_form import BlockForm
+from registry.document.reading.assembling import draw_document
 from registry.formats.exporters.html_page import build_page_css
 from registry.models import Integration, Review, Revision, SignOff, Version, to_version
 from registry.models.review.reviews import list_document_roles

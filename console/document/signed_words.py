@@ -1,8 +1,8 @@
 """The values that a record states in words, for pages that draw or add up the other values."""
 
-from console.document.blocks.listing import build_tree
 from registry.design.record import DesignRecord
 from registry.design.record.documents import end_answers
+from registry.document.blocks.listing import build_tree
 
 
 def list_signed_words(record: DesignRecord, within: str = "") -> list[tuple[str, str]]:

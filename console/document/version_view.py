@@ -10,16 +10,17 @@ from django.urls import reverse
 
 from console.charts import call_durations
 from console.current_user import get_user
-from console.document.document_view import ByBlock, DocumentView
-from console.document.nodes import Node
-from console.document.offers import BlockOffer, find_offer
-from console.document.reading.live_values import LiveDifferences, load_differences
+from console.document.screen_view import ScreenView
 from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
+from registry.document.document_view import ByBlock
+from registry.document.nodes import Node
+from registry.document.offers import BlockOffer, find_offer
+from registry.document.reading.live_values import LiveDifferences, load_differences
 from registry.formats.exporters.pact import build_pacts
 from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
@@ -36,7 +37,7 @@ OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 MAX_OPEN_CONTRACTS = 10
 
 
-class DiscussedView(DocumentView):
+class DiscussedView(ScreenView):
     """A version with its comments, as in a review."""
 
     page = "review"

@@ -9,16 +9,16 @@ from django.db.models import Prefetch
 from django.utils.html import escape
 from django.utils.safestring import SafeString
 
-from console.document.compared_nodes import ComparedNode
-from console.document.comparing import marking
-from console.document.comparing.change_list import name_place
-from console.document.document_view import DocumentView
-from console.document.wording import format_value
-from console.templatetags.notes import note_html
+from console.document.notes import note_html
 from registry.access import permissions
 from registry.design.record import addresses, documents
 from registry.design.record.field_names import spell_path
 from registry.design.record.findings import InvalidRecord
+from registry.document.compared_nodes import ComparedNode
+from registry.document.comparing import marking
+from registry.document.comparing.change_list import name_place
+from registry.document.document_view import DocumentView
+from registry.document.wording import format_value
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten

@@ -15,7 +15,6 @@ from django_htmx.http import HttpResponseClientRefresh
 from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
-from console.document.pickers import load_names
 from console.document.signed_words import list_signed_words
 from console.integration import subject
 from console.integration.deliveries import describe_deliveries
@@ -26,6 +25,7 @@ from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.document.pickers import load_names
 from registry.formats.exporters.topology import LiveState, render_topology_svg
 from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Person, Revision
 from registry.models.contacts import Contact, list_contacts

@@ -9,8 +9,8 @@ from django.utils import timezone
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from console.icons import render_icon
 from registry.design.quantities.plurals import format_count, join_words
+from registry.document.icons import render_icon
 from registry.models import Integration, LivePeriod, Revision
 from registry.models.monitoring.health import Health, select_health
 from registry.models.sql import ExistsForRow

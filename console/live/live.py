@@ -9,7 +9,6 @@ from django.shortcuts import render
 from django.utils import timezone
 from django_htmx.http import HttpResponseClientRefresh
 
-from console.charts import policy_picture
 from console.current_user import get_user
 from console.integration import subject
 from console.live import settings_table
@@ -20,6 +19,7 @@ from registry.access import permissions
 from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
+from registry.document.pictures import policy_picture
 from registry.models import Alert, Environment, Integration, Override, Person, Release
 from registry.models.monitoring import days, minutes
 from registry.services.live import board, safeguard

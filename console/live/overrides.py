@@ -12,7 +12,6 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
-from console.charts import policy_picture
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.forms import form_pages
@@ -30,6 +29,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.durations import format_ms
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.policy import Policy
+from registry.document.pictures import policy_picture
 from registry.models import Environment, Integration, Override, Release
 from registry.models.monitoring import minutes as reported_minutes
 from registry.services.live import board, overrides, releases
@@ -402,7 +402,7 @@ def _render_page(
 def picture(request: PageRequest, slug: str) -> HttpResponse:
     """Draw the policy as it is, and as it would be with what is typed into the form."""
     _, before = _find_release(request, slug)
-    return render(request, "components/policy_picture.html", {"picture": _draw(before, _build_form(request, before))})
+    return render(request, "document/policy_picture.html", {"picture": _draw(before, _build_form(request, before))})
 
 
 def _find_release(request: PageRequest, slug: str) -> tuple[Integration, Release]:

@@ -8,9 +8,6 @@ from urllib.parse import urlencode
 
 from django.http import Http404
 
-from console.charts import policy_picture
-from console.fields.quantity_fields import explain_problem
-from console.fields.text import format_for_control, parse_control
 from registry.delivery.overrides import FIELDS
 from registry.design.fields.specs import Spec, get_specs
 from registry.design.record import DesignRecord
@@ -18,6 +15,9 @@ from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem, Repair
 from registry.design.record.operation_policies import narrow_to_operation
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.document.fields.quantity_fields import explain_problem
+from registry.document.fields.text import format_for_control, parse_control
+from registry.document.pictures import policy_picture
 from registry.models import Environment
 from registry.support.errors import Invalid
 

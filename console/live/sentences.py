@@ -7,12 +7,12 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.document.blocks.listing import build_tree
-from console.document.nodes import Node
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS, Policy
+from registry.document.blocks.listing import build_tree
+from registry.document.nodes import Node
 
 
 @dataclass(slots=True)
@@ -35,4 +35,4 @@ def write_sentences(key: str, served: dict[str, Any]) -> tuple[SafeString, set[s
     node = build_tree(record).descend(f"contracts.0.policy.{key}")
     canvas, is_stated = _PlainCanvas(), {child.spec.name: child.is_stated for child in node}
     context = {"node": node, "canvas": canvas, "shows": is_stated, "has": is_stated}
-    return render_to_string(f"console/document/blocks/{node.block.template}.html", context), canvas.placed_names
+    return render_to_string(f"document/blocks/{node.block.template}.html", context), canvas.placed_names

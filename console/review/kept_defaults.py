@@ -3,11 +3,11 @@
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from console.document.nodes import Node
 from registry.design.record import DesignRecord, addresses
 from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.durations import format_ms
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS
+from registry.document.nodes import Node
 
 
 @dataclass(frozen=True, slots=True)

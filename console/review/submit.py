@@ -14,11 +14,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 from console.accounts import single_sign_on
 from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
-from console.document.blocks.listing import build_tree
-from console.document.comparing.change_list import list_changes
-from console.document.document_view import DocumentView
 from console.document.links import build_field_url
-from console.document.nodes import Node
 from console.forms.action_forms import EtagForm, FlagField, TextField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
@@ -31,6 +27,10 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.design.rules.texts import unread_text
+from registry.document.blocks.listing import build_tree
+from registry.document.comparing.change_list import list_changes
+from registry.document.document_view import DocumentView
+from registry.document.nodes import Node
 from registry.models import (
     Integration,
     Person,

@@ -4,10 +4,7 @@ from typing import Any
 
 from django.urls import reverse
 
-from console.document.comparing import change_list
-from console.document.comparing.description_changes import list_description_changes
-from console.document.document_view import DocumentView
-from console.document.reading.assembling import draw_document
+from console.document.description_changes import list_description_changes
 from console.document.version_view import DiscussedView
 from console.integration import discussion
 from console.requests import PageRequest
@@ -15,6 +12,9 @@ from console.review.earlier_rounds import EarlierRound
 from registry.access import scoping
 from registry.design.diff import Verdict
 from registry.design.record.findings import RelatedPlace, Severity
+from registry.document.comparing import change_list
+from registry.document.document_view import DocumentView
+from registry.document.reading.assembling import draw_document
 from registry.models import Review, Version, Visit
 from registry.services.authoring import taking_up
 

@@ -12,13 +12,9 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.document import page, safety
-from console.document.blocks.listing import build_tree
+from console.document import page
 from console.document.editing.pasting import to_control_text
-from console.document.inputs import typed_values
-from console.document.reading import margins
 from console.document.version_view import VersionView
-from console.document.wording import format_value
 from console.forms.action_forms import ActionForm, FlagField, NumberField, TextField
 from console.forms.form_pages import FormData
 from console.integration import discussion, subject
@@ -27,6 +23,10 @@ from console.templatetags.signing import render_own_points
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
+from registry.document import safety
+from registry.document.blocks.listing import build_tree
+from registry.document.inputs import typed_values
+from registry.document.wording import format_value
 from registry.models import Comment, Person, Revision, Thread
 from registry.services.review import pending, proposals, threads, viewed
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -193,7 +193,7 @@ def _respond(view: VersionView, path: str, anchor: str = "") -> HttpResponse:
     if not view.request.htmx:
         return _go_back(view, anchor or f"block-{block.address}")
     answer = {
-        "threads": margins.render_threads(view, block),
+        "threads": view.render_threads(block),
         "open_points": render_to_string("console/document/open_points.html", view.page_context | {"view": view}),
         "own_points": render_own_points(view.version.revision.pk, view.user),
         "anchor": anchor,

@@ -8,9 +8,9 @@ from django.db.models import Value
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.text.visible_text import make_visible
 from registry.design.record.field_names import spell_path
 from registry.design.record.findings import Finding, RelatedPlace
+from registry.document.text.visible_text import make_visible
 from registry.models import Environment, Integration, System
 
 _SLUG = r"(?<![\w./-])([a-z0-9][a-z0-9-]*)(?![\w/-]|\.\w)"

@@ -1,7 +1,7 @@
 """Template tags and filters that format states, times, durations and code."""
 
 import functools
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any
 from urllib.parse import urlencode
@@ -9,20 +9,18 @@ from urllib.parse import urlencode
 from django import template
 from django.urls import reverse
 from django.utils import timezone
-from django.utils.html import conditional_escape, format_html
-from django.utils.safestring import SafeString, mark_safe
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
 
-from console import icons
 from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
 from console.requests import PageRequest
-from console.text import highlight, visible_text
-from registry.design.alerts.routes import format_receivers
 from registry.design.compatibility import Effect
-from registry.design.quantities.plurals import join_words
 from registry.design.record import base, labels, pointers
-from registry.design.record.durations import UNIT_MS, format_amount
 from registry.design.record.field_names import name_field, rename_labels, spell_label
+from registry.document import icons
+from registry.document.templatetags.basics import NOT_STATED, or_not_stated
+from registry.document.text import visible_text
 from registry.models import Alert, DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -30,10 +28,7 @@ from registry.services.real_calls import describe_worst
 
 register = template.Library()
 
-NOT_STATED = mark_safe('<span class="not-stated">Not stated<span class="yet"> yet</span></span>')
 
-register.simple_tag(icons.render_icon, name="icon")
-register.filter(highlight.keep_indents)
 register.filter(name_field)
 register.filter(rename_labels)
 register.filter(spell_label)
@@ -42,7 +37,6 @@ register.filter("invisible_characters", visible_text.describe_invisible)
 register.filter("section_title", labels.format_field)
 register.filter("redrive_title", redrive_progress.build_title)
 register.filter("own_differences", redrive_progress.list_own_differences)
-register.filter("receivers", format_receivers)
 register.filter("worst_effect", describe_worst)
 register.filter("shares", redrive_progress.draw_bar)
 
@@ -160,18 +154,6 @@ def not_stated() -> SafeString:
 
 
 @register.filter
-def choice(value: str | None) -> str:
-    """Return the label of a choice in a record."""
-    return labels.format_choice(value) if value else ""
-
-
-@register.filter("listed")
-def format_word_list(words: Iterable[object] | None, conjunction: str = "and") -> SafeString:
-    """Write a list as "A, B and C"."""
-    return SafeString(join_words((conditional_escape(str(word)) for word in words or ()), conjunction))
-
-
-@register.filter
 def separator(forloop: Mapping[str, int], conjunction: str = "and") -> str:
     """Return what follows this item of a loop in "A, B and C"."""
     return {0: "", 1: f" {conjunction} "}.get(forloop["revcounter0"], ", ")
@@ -181,12 +163,6 @@ def separator(forloop: Mapping[str, int], conjunction: str = "and") -> str:
 def event_label(kind: str) -> str:
     """Return the description of an event in the audit log."""
     return event_names.LABELS.get(kind, kind)
-
-
-@register.filter
-def visible(text: str | None) -> SafeString:
-    """Show external text with its invisible characters made visible."""
-    return visible_text.make_visible(text or "")
 
 
 @register.filter
@@ -281,27 +257,6 @@ def _format_relative(age: timedelta, at: datetime) -> str:
 
 
 @register.filter
-def code(text: str | None, language: str = "json") -> SafeString:
-    """Show source text with syntax highlighting."""
-    return highlight.highlight_code(text or "", language)
-
-
-@register.filter
-def or_not_stated(value: Any, unit: str = "") -> str | SafeString:
-    """Show a value of the record with its unit, or the placeholder for a missing value."""
-    if value is None or value == "" or value == ():
-        return NOT_STATED
-    if isinstance(value, bool):
-        return "Yes" if value else "No"
-    if isinstance(value, tuple):
-        return ", ".join(str(element) for element in value)
-    if isinstance(value, int) and unit in UNIT_MS:
-        return format_amount(value, unit).replace(" ", "\N{NO-BREAK SPACE}")
-    text = f"{value:,}" if isinstance(value, int) else str(value)
-    return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
-
-
-@register.filter
 def toggle_order(order: str, column: str) -> str:
     """Return the order that a click on the header of `column` selects. A second click reverses the order."""
     return f"-{column}" if order == column else column
@@ -327,12 +282,6 @@ def verdict(value: str) -> SafeString:
     return format_html('<span class="badge {}">{}{}</span>', color, icons.render_icon(shape), value)
 
 
-@register.filter
-def lookup(mapping: Mapping[Any, Any] | None, key: Any) -> Any:
-    """Look up a key that the template has in a variable. Returns an empty string if it is missing."""
-    return mapping.get(key, "") if mapping else ""
-
-
 @register.simple_tag
 def differs(declaration: Declaration, field: str, value: Any, *, topic: str = "") -> SafeString:
     """Show what one record says about a topic, marked if other records say something else."""
@@ -352,12 +301,6 @@ def differs(declaration: Declaration, field: str, value: Any, *, topic: str = ""
 def release_actor(release: Any) -> str:
     """Show who made a release from `with_actor`."""
     return "the registry" if release.is_automatic else str(release.released_by.name)
-
-
-@register.filter
-def indent_json(text: str) -> SafeString:
-    """Indent JSON without colouring it, which in a large record would add tens of thousands of elements."""
-    return highlight.highlight_code(text, "json", max_length=0)
 
 
 @register.simple_tag

@@ -14,7 +14,8 @@ from console import navigation
 from console.integration import status
 from console.lists.listings import Column
 from console.templatetags.custom_fields import link_if_address
-from console.templatetags.formatting import NOT_STATED, ago, choice, level
+from console.templatetags.formatting import ago, level
+from registry.document.templatetags.basics import NOT_STATED, choice
 from registry.models.monitoring.health import Health
 
 register = template.Library()

@@ -6,20 +6,16 @@ Arguments are escaped like any variable. The content of a block was escaped when
 from collections.abc import Mapping
 
 from django import template
-from django.utils.html import format_html, format_html_join
+from django.utils.html import format_html
 from django.utils.safestring import SafeString
 from django.utils.text import capfirst
 
-from console.icons import render_icon
 from registry.design.record.findings import Problem
+from registry.document.icons import render_icon
 
 register = template.Library()
 
 _NOTICE_ICONS = {"good": "done", "note": "hint", "warn": "warning", "bad": "error"}
-
-
-class _NumericColumn(SafeString):
-    """The escaped heading of a column of numbers."""
 
 
 @register.simple_block_tag
@@ -36,12 +32,6 @@ def notice(
         element=element,
         content=content,
     )
-
-
-@register.simple_block_tag
-def fact(content: SafeString, term: str) -> SafeString:
-    """Render a term and its value in a `<dl>`."""
-    return format_html("<div>\n<dt>{}</dt>\n<dd>{}</dd>\n</div>", term, content)
 
 
 @register.simple_block_tag
@@ -67,20 +57,6 @@ def table(content: SafeString, classes: str = "", *, label: str = "Table, can be
         f"table {classes}".rstrip(),
         content,
     )
-
-
-@register.simple_tag
-def columns(*headings: str) -> SafeString:
-    """Render the head of a table. Mark a column of numbers as `"Calls"|numeric`."""
-    cells = [
-        (SafeString(' class="number"') if isinstance(heading, _NumericColumn) else "", heading) for heading in headings
-    ]
-    return format_html("<thead>\n<tr>\n{}</tr>\n</thead>", format_html_join("", '<th scope="col"{}>{}</th>\n', cells))
-
-
-@register.filter
-def numeric(heading: str) -> SafeString:
-    return _NumericColumn(format_html("{}", heading))
 
 
 @register.simple_block_tag

@@ -7,7 +7,7 @@ from django import template
 from django.utils.html import escape, format_html_join
 from django.utils.safestring import SafeString
 
-from console.templatetags.formatting import NOT_STATED
+from registry.document.templatetags.basics import NOT_STATED
 from registry.models import System, Team
 from registry.models.reorganisations import find_merger
 

@@ -8,8 +8,8 @@ from urllib.parse import SplitResult, parse_qs, quote, urlencode, urljoin, urlsp
 
 from django.core.files.uploadedfile import SimpleUploadedFile
 
-from console.document.pickers import Names
 from registry.design.record import documents
+from registry.document.pickers import Names
 from registry.models import Environment, Integration, System
 from registry.services.accounts import tokens
 from tests import record_fields

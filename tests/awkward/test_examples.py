@@ -6,8 +6,8 @@ import json
 import pytest
 from model_bakery import baker
 
-from console.document.offers import find_offer
-from console.document.pickers import Names
+from registry.document.offers import find_offer
+from registry.document.pickers import Names
 from registry.formats import importers
 from registry.models import Integration, System
 from registry.services.authoring import integrations

@@ -14,7 +14,7 @@ from registry.support import shortening
 from server.places import PROJECT
 from tests.access import company
 from tests.awkward.visitor import is_page, parse_page, undone
-from tests.source_modules import iter_modules
+from tests.source_modules import iter_modules, list_templates
 
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The others limit a text, or the suggestions of a field that takes any name."""
@@ -75,7 +75,12 @@ def test_a_silent_cut_is_recognized(source):
 @pytest.mark.slow
 def test_code_that_cuts_a_list_looks_at_the_rest():
     modules = iter_modules(
-        "console", "api", "registry/inbox", "registry/formats/exporters", "registry/services/notifications"
+        "console",
+        "api",
+        "registry/document",
+        "registry/inbox",
+        "registry/formats/exporters",
+        "registry/services/notifications",
     )
     silent = {f"{path} {limit}" for path, tree in modules for limit in find_silent_cuts(tree)}
 
@@ -90,7 +95,7 @@ def test_each_exception_names_a_limit_of_its_file():
 
 def test_a_template_that_cuts_a_list_looks_at_the_rest():
     silent = []
-    for path in PROJECT.glob("templates/**/*.html"):
+    for path in list_templates():
         source = path.read_text()
         for rows, limit in re.findall(r'([\w.]+)\|slice:"\d*:(\d+)"(?: %}|\|join)', source):
             if f"{rows}|length > {limit}" not in source and f'{rows}|slice:"{limit}:"' not in source:
@@ -114,6 +119,7 @@ def list_limits(tree):
 def find_urls_by_limit(client, urls):
     """Open the pages, and note the limits that the functions behind each of them name."""
     folders = (
+        "registry/document",
         "console",
         "api",
         "registry/dead_letters",

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from server.places import PROJECT
+from tests.source_modules import list_templates
 
 TEMPLATE_SYNTAX = re.compile(r"\{%.*?%\}|\{\{.*?\}\}|\{#.*?#\}")
 TAG = re.compile(r"</?(?P<name>[a-z][\w-]*)(?:\"[^\"]*\"|[^>\"])*>")
@@ -43,9 +44,7 @@ def test_split_tags_are_recognized(source, lines):
 def test_no_template_splits_a_tag_inside_a_sentence():
     """To mend one, put it on a line of its own, or name its address with `{% url … as … %}`."""
     split_tags = [
-        f"{path.relative_to(PROJECT)}:{line}"
-        for path in sorted((PROJECT / "templates").rglob("*.html"))
-        for line in find_split_tags(path.read_text())
+        f"{path.relative_to(PROJECT)}:{line}" for path in list_templates() for line in find_split_tags(path.read_text())
     ]
 
     assert split_tags == []
@@ -55,7 +54,7 @@ def test_each_cancel_link_discards_what_was_typed():
     """static/js/typed.js knows such a link by its attribute."""
     links = [
         link
-        for path in (PROJECT / "templates").rglob("*.html")
+        for path in list_templates()
         for link in re.findall(r"<a\s([^>]*)>\s*Cancel\s*</a>", TEMPLATE_SYNTAX.sub("x", path.read_text()))
     ]
 

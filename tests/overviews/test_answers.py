@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from console.document.blocks.listing import build_tree
-from console.document.inputs.answers import takes_answer
 from registry.design.record import DesignRecord, addresses, documents
+from registry.document.blocks.listing import build_tree
+from registry.document.inputs.answers import takes_answer
 from registry.models import Organisation, Team
 from registry.services.authoring import integrations
 from registry.services.review import submitting

@@ -4,14 +4,14 @@ from collections.abc import Collection, Iterator
 from contextlib import suppress
 from typing import Any
 
-from console.document.blocks.listing import build_tree
-from console.document.nodes import Node
 from registry.design.change_sets.apis import identify_route
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing.annotations import follow_places
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities
+from registry.document.blocks.listing import build_tree
+from registry.document.nodes import Node
 
 SECTIONS = ("contracts", "events", "topics")
 

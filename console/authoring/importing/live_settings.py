@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from console.authoring.importing.import_preview import Preview
 from console.authoring.importing.setting_texts import describe_setting
-from console.document.blocks.listing import build_tree
+from registry.document.blocks.listing import build_tree
 from registry.formats.importers.base import SettingBlock
 
 _SERVED = re.compile(

@@ -2,14 +2,8 @@
 
 from collections.abc import Callable
 
-from console.document import alert_coverage, table_layouts
-from console.document.block_form import insert_row
-from console.document.blocks.listing import build_tree
 from console.document.editing import adding, block_actions, history_actions, layout_pasting, pasting, texts
 from console.document.editing.workspace import Workspace
-from console.document.inputs import typed_values
-from console.document.inputs.edits import TypedText
-from console.document.nodes import Node
 from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
 from registry.design.record import documents
@@ -19,6 +13,12 @@ from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import NO_ALERTS, AlertRoute
 from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.writing.new_items import choose_free_name
+from registry.document import alert_coverage, table_layouts
+from registry.document.block_form import insert_row
+from registry.document.blocks.listing import build_tree
+from registry.document.inputs import typed_values
+from registry.document.inputs.edits import TypedText
+from registry.document.nodes import Node
 from registry.formats.pasted import UnreadableText, json_bodies
 from registry.models import Team
 from registry.services.authoring import revisions

@@ -1,9 +1,9 @@
 """Adds a block to a list, from the one line that was typed or pasted for it."""
 
-from console.document.blocks.lists import ListBlock, NewLine
-from console.document.nodes import Node
 from registry.design.record import DesignRecord, addresses
 from registry.design.record.contracts import Contract
+from registry.document.blocks.lists import ListBlock, NewLine
+from registry.document.nodes import Node
 from registry.formats.pasted import UnreadableText, curl
 
 

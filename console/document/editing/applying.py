@@ -3,14 +3,14 @@
 from console.document import page
 from console.document.editing import actions, texts
 from console.document.editing.workspace import Workspace
-from console.document.inputs import typed_values
-from console.document.inputs.edits import Edit, Outcome
 from console.document.version_view import VersionView
 from console.integration import discussion
 from registry.design import secret_text
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing import leftovers
 from registry.design.writing.drafts import Draft
+from registry.document.inputs import typed_values
+from registry.document.inputs.edits import Edit, Outcome
 from registry.formats.pasted import UnreadableText
 from registry.models import DraftEdit, Revision
 from registry.services.authoring import editing

@@ -1,10 +1,10 @@
 """What can be said about a whole block: a paragraph beside it, the usual values, or an answer in place of it."""
 
-from console.document import offers
 from console.document.editing.workspace import Workspace
-from console.document.inputs import typed_values
-from console.document.note_places import find_chapter
 from registry.design.record import addresses
+from registry.document import offers
+from registry.document.inputs import typed_values
+from registry.document.note_places import find_chapter
 from registry.formats.pasted.note_tables import convert_cells
 from registry.support.errors import Conflict
 

@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from console.fields.text import format_for_control
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities import UnclearQuantity
+from registry.document.fields.text import format_for_control
 from registry.formats.importers.documents.parsed_values import FieldParser
 from registry.formats.importers.documents.synonyms import to_template_columns
 from registry.formats.importers.documents.template import TABLES, find_table_for_list, split_row

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
-from console.document.nodes import Node
 from registry.design.writing.drafts import Change, is_about_item
+from registry.document.nodes import Node
 
 
 def list_changed_nodes(changes: Iterable[Change], *roots: Node) -> list[Node]:

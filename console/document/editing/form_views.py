@@ -8,14 +8,14 @@ from pydantic import ValidationError
 
 from console.authoring import drafts
 from console.document import old_addresses, page
-from console.document.block_form import BlockForm, read_posted_form
 from console.document.editing.applying import apply_edit
-from console.document.inputs.edits import Edit, Outcome
 from console.document.version_view import VersionView
 from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.design.record.answers import WORDS
+from registry.document.block_form import BlockForm, read_posted_form
+from registry.document.inputs.edits import Edit, Outcome
 
 
 class CommandForm(ActionForm):

@@ -10,11 +10,8 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
 from console.current_user import get_user
-from console.document.blocks.listing import build_tree
-from console.document.document_view import DocumentView
 from console.document.editing.edit_names import list_changed_nodes, name_changes
-from console.document.nodes import Node
-from console.document.reading.assembling import draw_document
+from console.document.screen_view import ScreenView
 from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.numbers import parse_number
 from console.integration import discussion, subject
@@ -23,6 +20,9 @@ from registry.access import permissions
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing.drafts import Change, Draft, FlatDraft
 from registry.design.writing.identities import is_within
+from registry.document.blocks.listing import build_tree
+from registry.document.nodes import Node
+from registry.document.reading.assembling import draw_document
 from registry.models import DraftEdit, Revision
 from registry.services.authoring import draft_history, editing
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -107,7 +107,7 @@ def _compare(revision: Revision, first: int, last: int) -> dict[str, object]:
     before, after = flat_before.to_draft(), flat_after.to_draft()
     nodes = list_changed_nodes(flat_after.list_changes_since(flat_before), _build_root(after), _build_root(before))
     blocks = {node.find_block().id: node.block_path for node in nodes}
-    return draw_document(DocumentView(after.record, before.record, slug=revision.integration.slug)) | {"blocks": blocks}
+    return draw_document(ScreenView(after.record, before.record, slug=revision.integration.slug)) | {"blocks": blocks}
 
 
 @require_POST

@@ -6,10 +6,10 @@ from typing import Any
 
 from console.document.editing.clipboard import split_cells
 from console.document.editing.pasting import MAX_REPORTED, Start, list_some
-from console.document.inputs import typed_values
-from console.document.nodes import Node
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import InvalidRecord
+from registry.document.inputs import typed_values
+from registry.document.nodes import Node
 from registry.formats.pasted import UnreadableText, rich_text
 from registry.formats.pasted.layouts import PastedLayout, parse_layout
 

@@ -5,15 +5,15 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from console.document import table_layouts
 from console.document.editing.clipboard import PastedTable, parse_table
 from console.document.editing.columns import Column, normalize_label, parse_cell, parse_header
-from console.document.inputs import typed_values
-from console.document.nodes import NEW_ROW, Node
-from console.document.pickers import Names
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
+from registry.document import table_layouts
+from registry.document.inputs import typed_values
+from registry.document.nodes import NEW_ROW, Node
+from registry.document.pickers import Names
 from registry.formats.importers.documents.phrases import find_choice
 from registry.services.catalog_names import MODELS
 

@@ -7,14 +7,15 @@ from django.template.loader import render_to_string
 from pydantic import BaseModel, Field
 
 from console.authoring import presence
-from console.document import alert_coverage, page
-from console.document.block_form import BlockForm
-from console.document.blocks.listing import BLOCKS
-from console.document.inputs.edits import PlaceId
-from console.document.nodes import Node
-from console.document.reading import contents, diagrams, rendering
+from console.document import page
 from console.document.version_view import VersionView
 from registry.design.writing.identities import to_pattern
+from registry.document import alert_coverage
+from registry.document.block_form import BlockForm
+from registry.document.blocks.listing import BLOCKS
+from registry.document.inputs.edits import PlaceId
+from registry.document.nodes import Node
+from registry.document.reading import contents, diagrams, rendering
 from registry.services.authoring import draft_history
 
 MAX_MISSED_EDITS = 50
@@ -69,7 +70,7 @@ def redraw(view: VersionView, state: PageState) -> dict[str, Any]:
     if any(to_pattern(place) == "contracts.*.errors.*" for place in places):
         parts.append(render_to_string("console/document/contents.html", {"contents": contents.list_entries(view)}))
     for contract in {view.root.find_nearest_by_id(place).contract for place in places if ".headers." in place}:
-        parts.append(render_to_string("console/document/operations_head.html", {"contract": contract}))
+        parts.append(render_to_string("document/operations_head.html", {"contract": contract}))
     if state.wants_diagram:
         parts.append(diagrams.render_diagram(view, "topology"))
     return {

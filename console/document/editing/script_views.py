@@ -9,9 +9,9 @@ from console.authoring import drafts
 from console.document import page
 from console.document.editing.applying import apply_edit
 from console.document.editing.redrawing import PageState, redraw
-from console.document.inputs.edits import Edit
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.document.inputs.edits import Edit
 
 MAX_EDITS = 20
 

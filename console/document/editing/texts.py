@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable
 
-from console.document import table_layouts
-from console.document.block_form import insert_row
 from console.document.editing.workspace import Workspace
-from console.document.inputs import typed_values
-from console.document.inputs.edits import Reason, TypedText, UnsavedText
-from console.document.nodes import Node
 from registry.access import permissions
+from registry.document import table_layouts
+from registry.document.block_form import insert_row
+from registry.document.inputs import typed_values
+from registry.document.inputs.edits import Reason, TypedText, UnsavedText
+from registry.document.nodes import Node
 from registry.models import DraftEdit
 from registry.services.authoring import draft_history
 

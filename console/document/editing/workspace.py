@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from typing import Any
 
-from console.document.blocks.listing import build_tree
-from console.document.inputs.edits import Edit, Outcome
-from console.document.nodes import Node
-from console.document.pickers import Names
 from registry.design.record import DesignRecord
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import is_within
+from registry.document.blocks.listing import build_tree
+from registry.document.inputs.edits import Edit, Outcome
+from registry.document.nodes import Node
+from registry.document.pickers import Names
 from registry.models import DraftEdit, Person, Revision
 from registry.services.authoring import draft_history
 from registry.support.errors import Conflict

@@ -1,13 +1,8 @@
-"""Exports a version with its authors, history and signatures. Read-only."""
+"""Loads what an export shows besides the record: authors, history and signatures. Read-only."""
 
-from dataclasses import dataclass
 from datetime import UTC
 
-from django.conf import settings
-from django.utils.module_loading import import_string
-
 from registry.design.record import DesignRecord
-from registry.formats.exporters import CannotExport, Exporter, File
 from registry.formats.exporters.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
 from registry.formats.importers.descriptions.type_names import index_type_names
 from registry.models import (
@@ -19,35 +14,9 @@ from registry.models import (
     Role,
     SignOff,
     System,
-    Version,
 )
 from registry.models.review.reviews import list_document_roles
 from registry.services.authoring import comparisons
-from registry.support.errors import Conflict
-
-
-@dataclass(frozen=True, slots=True)
-class Download:
-    """An exported file."""
-
-    content: bytes
-    headers: dict[str, str]
-
-
-def build_download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
-    """Write a file. Return None if the version has no content for it."""
-    file = File(exporter, contract if exporter.protocol else "")
-    cover = build_cover(version.revision, version.review)
-    try:
-        content = file.write(version.record, cover)
-    except CannotExport as error:
-        raise Conflict(error.message, error.fix) from None
-    media_type = exporter.media_type
-    if isinstance(content, str):
-        content = content.encode()
-        media_type = f"{media_type}; charset=utf-8"
-    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.build_name(cover)}"'}
-    return Download(content, headers) if content else None
 
 
 def load_attachments(record: DesignRecord) -> dict[str, bytes]:
@@ -91,8 +60,6 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
         ),
         full_approval=_load_full_approval(review) if review and sign_offs else None,
         load_material=_load_material,
-        # Its libraries are large, and only PDF and Word need them.
-        write_chapters=lambda *content: import_string(settings.CHAPTER_WRITER)(*content),
         load_type_names=lambda: _load_type_names(revision),
         signatures=tuple(row for role in list_document_roles(review) for row in _build_signature_rows(role, sign_offs)),
     )

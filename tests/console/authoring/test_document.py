@@ -6,9 +6,9 @@ from typing import get_args
 from django.test import Client
 from django.urls import reverse
 
-from console.document.chapters import CHAPTERS
 from registry.design.record import SECTIONS
 from registry.design.record.notes import NoteSection
+from registry.document.chapters import CHAPTERS
 from registry.models import Integration, Person, Release, Revision, System
 from registry.services.catalog import entries as catalogs
 from tests.console.authoring.samples import get_document_page

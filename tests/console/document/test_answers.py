@@ -6,16 +6,16 @@ import re
 import pytest
 from integration_registry import settings as sdk
 
-from console.document.blocks import policies
-from console.document.blocks.listing import build_tree
-from console.document.document_view import DocumentView
-from console.document.inputs import answers
-from console.document.reading.assembling import draw_document
-from console.document.reading.rendering import render_block
+from console.document.screen_view import ScreenView
 from registry.delivery.document import compile_settings
 from registry.design.record import addresses, documents
 from registry.design.record.answers import Answer
 from registry.design.rules import check
+from registry.document.blocks import policies
+from registry.document.blocks.listing import build_tree
+from registry.document.inputs import answers
+from registry.document.reading.assembling import draw_document
+from registry.document.reading.rendering import render_block
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, PlainForm, Window, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases
@@ -25,15 +25,15 @@ FULL = documents.parse(build_full_document() | {"answers": []})
 
 
 def draw_block(record, address, names):
-    view = DocumentView(record)
+    view = ScreenView(record)
     view.names = names
     return parse(render_block(view, view.root.descend(address).find_block()))
 
 
 @pytest.mark.slow
 def test_an_empty_field_shows_its_answer_and_nothing_else(db):
-    names, inventions = DocumentView(FULL).names, {}
-    whole_page = "".join(chapter.html for chapter in draw_document(DocumentView(FULL))["chapters"])  # type: ignore[attr-defined]
+    names, inventions = ScreenView(FULL).names, {}
+    whole_page = "".join(chapter.html for chapter in draw_document(ScreenView(FULL))["chapters"])  # type: ignore[attr-defined]
     # Labels and the small words of sentences may appear. Names, choices and numbers may not.
     known_words = set(re.findall(r"\w+", parse(whole_page).get_text(" ").lower())) | {"unnamed", "no"}
     for case in list_cases():

@@ -2,8 +2,8 @@
 
 import pytest
 
-from console.document.comparing.change_list import list_changes
-from console.document.document_view import DocumentView
+from registry.document.comparing.change_list import list_changes
+from registry.document.document_view import DocumentView
 from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision

@@ -2,7 +2,7 @@
 
 import pytest
 
-from console.document.blocks.listing import build_tree
+from registry.document.blocks.listing import build_tree
 from registry.models import Comment, Thread
 from registry.services.review import reviews, submitting, threads
 from tests.console import browsing
@@ -84,7 +84,7 @@ def test_a_script_gets_the_comments_of_one_block_without_the_page(review, cora):
     answer = response.json()
     assert [read_text(comment) for comment in parse(answer["threads"]).select(".free-text")] == ["Too long."]
     assert "2 open points" in answer["open_points"]
-    assert not {"base.html", "console/document/content.html"} & {template.name for template in response.templates}
+    assert not {"base.html", "document/content.html"} & {template.name for template in response.templates}
 
 
 def test_a_comment_is_markdown_and_otherwise_text(draft, cora):

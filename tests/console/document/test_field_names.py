@@ -3,7 +3,6 @@
 import pytest
 from django.template import engines
 
-from console.document.blocks.listing import build_tree
 from console.live import settings_table
 from registry.delivery.differences import compare_settings
 from registry.delivery.document import compile_settings
@@ -13,6 +12,7 @@ from registry.design.fields.specs import get_specs
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import NAMES, name_path
 from registry.design.record.policy import LIVE_PARTS
+from registry.document.blocks.listing import build_tree
 
 SETTINGS = {f"{key}.{spec.name}": spec for key, part in LIVE_PARTS.items() for spec in get_specs(part)}
 

@@ -11,8 +11,8 @@ import docx
 import pytest
 from model_bakery import baker
 
-from console.document.blocks.listing import build_tree
 from registry.design.record import documents
+from registry.document.blocks.listing import build_tree
 from registry.formats.importers import read
 from registry.models import System
 from tests.console.browsing import sign_in

@@ -4,11 +4,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from console.document.blocks.listing import build_tree
-from console.document.document_view import DocumentView
-from console.document.inputs import typed_values
 from registry.design.fields.specs import Spec, get_spec, get_specs
 from registry.design.record import SECTIONS, DesignRecord, documents
+from registry.document.blocks.listing import build_tree
+from registry.document.document_view import DocumentView
+from registry.document.inputs import typed_values
 from registry.models import System
 from tests import landscape
 from tests.console.browsing import sign_in

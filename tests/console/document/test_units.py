@@ -6,11 +6,11 @@ from typing import Any
 import pytest
 from pydantic import ValidationError, create_model
 
-from console.document.wording import format_value
-from console.fields import quantity_fields
 from registry.design.fields.specs import get_specs
 from registry.design.record import DesignRecord
 from registry.design.record.base import Decimal, Integer, Part, optional_field
+from registry.document.fields import quantity_fields
+from registry.document.wording import format_value
 
 INTEGERS = (0, 1, 7, 100, 256, 1_000, 1_001, 1_500, 2_048, 12_345, 60_000, 86_400, 500_000, 1_234_567, 10**10)
 DECIMALS = ("0", "0.001", "0.5", "1.125", "12.5", "49.90", "99.999", "100")

@@ -5,11 +5,11 @@ import re
 
 import pytest
 
-from console.document import offers
-from console.document.blocks.listing import build_tree
 from registry.design.record import addresses, documents
 from registry.design.skeletons import TEMPLATES
 from registry.design.skeletons.usual import build_offer
+from registry.document import offers
+from registry.document.blocks.listing import build_tree
 from registry.models import System
 from registry.services.authoring import revisions
 from tests.console.browsing import form, text

@@ -8,8 +8,8 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from console.charts import policy_picture
 from registry.design.record.contracts import Contract
+from registry.document.pictures import policy_picture
 from registry.models import Environment, HealthPoint, System
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport

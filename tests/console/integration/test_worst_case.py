@@ -13,9 +13,9 @@ import pytest
 from integration_registry import OfflineRegistry
 from integration_registry.for_grpc import intercept
 
-from console.charts import policy_picture
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
+from registry.document.pictures import policy_picture
 
 pytestmark = pytest.mark.slow
 ANSWERS = [{}, {"idempotent": False}, {"idempotent": True}, {"idempotent": True, "idempotency_header": "key"}]

@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from django.template.loader import render_to_string
 
-from console.document.document_view import DocumentView
-from console.document.reading.assembling import draw_document
+from console.document.screen_view import ScreenView
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import SECTIONS, documents
+from registry.document.reading.assembling import draw_document
 from registry.formats.importers import Folder
 from registry.services.authoring import description_updates, descriptions, revisions
 from registry.services.review import submitting
@@ -28,7 +28,7 @@ def remove_folded(page):
 
 
 def compare(before, after):
-    view = DocumentView(documents.parse(after), documents.parse(before))
+    view = ScreenView(documents.parse(after), documents.parse(before))
     view.own_url = "?since=0"
     context: dict[str, Any] = draw_document(view)
     page = remove_folded(parse(render_to_string("console/document/compared.html", context)))

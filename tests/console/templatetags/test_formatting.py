@@ -6,15 +6,16 @@ import pytest
 from django.utils import timezone
 from django.utils.html import strip_tags
 
-from console.document.comparing.marking import mark_change
-from console.document.document_view import DocumentView
 from console.live import settings_table
 from console.templatetags import formatting
-from console.templatetags.definitions import schema_rows
-from console.text import highlight
-from console.text.highlight import highlight_code, keep_indents
 from registry.design.definitions import properties
 from registry.design.record import documents
+from registry.document.comparing.marking import mark_change
+from registry.document.document_view import DocumentView
+from registry.document.templatetags import basics
+from registry.document.templatetags.definitions import schema_rows
+from registry.document.text import highlight
+from registry.document.text.highlight import highlight_code, keep_indents
 from tests import states
 
 
@@ -51,12 +52,12 @@ def test_durations_are_words_with_the_original_on_hover() -> None:
     ],
 )
 def test_values_have_their_units(value: object, unit: str, text: str) -> None:
-    assert formatting.or_not_stated(value, unit) == text
+    assert basics.or_not_stated(value, unit) == text
 
 
 @pytest.mark.parametrize("value", [None, "", ()])
 def test_empty_values_show_not_stated(value: object) -> None:
-    assert "Not stated" in formatting.or_not_stated(value)
+    assert "Not stated" in basics.or_not_stated(value)
 
 
 HOSTILE = '<img src=x onerror="alert(1)">'

@@ -2,9 +2,9 @@
 
 from functools import cache
 
-from console.document.printing.chapters import write_chapters
 from registry.demo import files
 from registry.design.record import documents
+from registry.document.printing.chapters import write_chapters
 from registry.formats import exporters
 from registry.formats.exporters.markdown import Cover
 

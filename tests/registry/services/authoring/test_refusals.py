@@ -7,13 +7,13 @@ from django.utils import timezone
 
 from registry.design import attached_files
 from registry.design.rules import house
+from registry.document import downloads
 from registry.formats import exporters
 from registry.models import AttachedFile, DraftEdit, HouseRule, SavedView, Version
 from registry.services.authoring import (
     attachments,
     corrections,
     editing,
-    exports,
     house_rules,
     landscape_imports,
     lifecycle,
@@ -97,7 +97,7 @@ def test_an_export_says_what_its_format_cannot_describe(draft, ann):
     exporter = exporters.find("openapi")
     assert exporter
     with pytest.raises(Conflict, match="can't describe POST /payments twice"):
-        exports.build_download(Version(draft.version, draft), exporter)
+        downloads.build_download(Version(draft.version, draft), exporter)
 
 
 @pytest.mark.parametrize("days", [-1, 3_700])

@@ -13,10 +13,10 @@ import pytest
 from django.utils.html import strip_tags
 from integration_registry.records import plans
 
-from console.document.reading.field_descriptions import render_descriptions
 from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
+from registry.document.reading.field_descriptions import render_descriptions
 from registry.formats.importers import Folder
 from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts

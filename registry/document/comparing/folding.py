@@ -1,0 +1,66 @@
+"""Folds what a reviewer needn't read: unchanged blocks and chapters."""
+
+import re
+
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from registry.document.chapters import Chapter
+from registry.document.compared_nodes import has_changes
+from registry.document.document_view import DocumentView
+from registry.document.nodes import Node
+from registry.document.note_places import find_chapter
+
+MAX_NAMED = 5
+_FOLDED = re.compile(r"<folded>([^<]*)</folded>\s*")
+_RUN_OF_FOLDED = re.compile(rf"(?:{_FOLDED.pattern})+")
+
+
+def is_folded(view: DocumentView, block: Node) -> bool:
+    if view.before is None or has_changes(block) or block.address in view.addresses_with_remarks:
+        return False
+    return not _is_unfolded(view, find_chapter(block))
+
+
+def is_chapter_folded(view: DocumentView, chapter: Chapter) -> bool:
+    if view.before is None or _is_unfolded(view, chapter):
+        return False
+    nodes = [view.root[section] for section in chapter.sections if section != "notes"]
+    nodes += [note for note in view.root["notes"] if find_chapter(note) == chapter]
+    if any(node.change or node.moved_from for node in nodes):
+        return False
+    return all(find_chapter(view.root.descend(address)) != chapter for address in view.addresses_with_remarks)
+
+
+def _is_unfolded(view: DocumentView, chapter: Chapter) -> bool:
+    return "all" in view.unfolded or chapter.name in view.unfolded
+
+
+def draw_placeholder(block: Node) -> SafeString:
+    """`join_placeholders` turns each run of these into one line. A contract keeps its heading."""
+    if block is block.contract:
+        heading = '<h3 class="contract-title" id="contract-{0}"><span class="section-number">3.{0}</span>{1}</h3>'
+        return format_html(heading, block.numbers[0], block.short_title)
+    if block.block.prompt or not block.is_stated:
+        return SafeString()
+    return format_html("<folded>{}</folded>", block.block_title)
+
+
+def join_placeholders(html: str, view: DocumentView, chapter: Chapter) -> SafeString:
+    if view.before is None:
+        return SafeString(html)
+
+    def join_run(run: re.Match[str]) -> str:
+        titles = _FOLDED.findall(run[0])
+        rest = f" and {len(titles) - MAX_NAMED} more" if len(titles) > MAX_NAMED else ""
+        return draw_line(view, chapter, SafeString(", ".join(titles[:MAX_NAMED]) + rest))
+
+    return SafeString(_RUN_OF_FOLDED.sub(join_run, html))
+
+
+def draw_line(view: DocumentView, chapter: Chapter, titles: str) -> SafeString:
+    """A comparison inside another page has only its changes."""
+    if not view.own_url:
+        return SafeString()
+    line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'
+    return format_html(line, view.own_url, chapter.name, titles)

@@ -1,0 +1,44 @@
+"""Writes the file of a version in any export format, for the console and the API."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+
+from registry.design.record import DesignRecord
+from registry.formats.exporters import CannotExport, Exporter, File
+from registry.formats.exporters.printing.blocks import Block
+from registry.models import Version
+from registry.services.authoring.exports import build_cover
+from registry.support.errors import Conflict
+
+
+@dataclass(frozen=True, slots=True)
+class Download:
+    """An exported file."""
+
+    content: bytes
+    headers: dict[str, str]
+
+
+def build_download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
+    """Write a file. Return None if the version has no content for it."""
+    file = File(exporter, contract if exporter.protocol else "")
+    cover = replace(build_cover(version.revision, version.review), write_chapters=_write_chapters)
+    try:
+        content = file.write(version.record, cover)
+    except CannotExport as error:
+        raise Conflict(error.message, error.fix) from None
+    media_type = exporter.media_type
+    if isinstance(content, str):
+        content = content.encode()
+        media_type = f"{media_type}; charset=utf-8"
+    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.build_name(cover)}"'}
+    return Download(content, headers) if content else None
+
+
+def _write_chapters(
+    record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str], slug: str
+) -> Iterator[Block]:
+    # Its libraries are large, and only PDF and Word need them.
+    from registry.document.printing.chapters import write_chapters
+
+    return write_chapters(record, files, type_names, slug)

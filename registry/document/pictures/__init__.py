@@ -1,0 +1,1 @@
+"""Time lines of the attempts of a call or a message."""

@@ -1,0 +1,87 @@
+"""The margin of a block: live values, findings and consequences."""
+
+from collections import Counter
+
+from django.utils.html import format_html_join
+from django.utils.safestring import SafeString
+
+from registry.design.quantities.plurals import format_count
+from registry.design.record import documents
+from registry.design.record.findings import Finding, Severity
+from registry.design.record.policy import LIMITS_BY_ACTION
+from registry.design.rules.completeness import REQUIREMENTS
+from registry.design.writing.identities import is_within
+from registry.document.document_view import DocumentView
+from registry.document.nodes import Node
+from registry.document.reading.canvas import Canvas
+from registry.document.reading.drawing import Drawing
+
+_ABSENCE_RULES = frozenset(requirement.code for requirement in REQUIREMENTS)
+
+
+def render_margin(canvas: Canvas) -> SafeString:
+    drawing = canvas.drawing
+    view, address = drawing.view, drawing.node.address
+    if drawing.node in view.folded_contracts:
+        return _count_remarks(view, address)
+    findings, needed = [], []
+    lacks_events = False
+    for node, finding in _list_findings(drawing):
+        is_empty_table = node in canvas.tables and not node.children and view.is_draft
+        is_blank = is_empty_table or node.address in canvas.blank_addresses or _follows_blank(node, canvas)
+        is_about_blank = finding.code in _ABSENCE_RULES and is_blank
+        if finding.code == "topics-missing" and not finding.is_checklist and view.is_draft and not view.record.events:
+            lacks_events = True
+        elif not is_about_blank or finding.severity == Severity.WARNING:
+            findings.append((node, finding))
+        elif finding.severity == Severity.ERROR:
+            needed.append(node)
+    remarks = {
+        "live_values": drawing.live_values,
+        "behind": address == "overview" and view.environments_behind,
+        "contacts": address == "parties" and view.changed_contacts,
+        "promises": view.promises_by_block.get(address),
+        "lacks_results": not view.promises_by_block and _lacks_results(view, drawing.node),
+        "findings": findings,
+        "needed": needed,
+        "lacks_events": lacks_events,
+        "consequences": view.consequences_by_block.get(address),
+        "effects": view.effects_by_block.get(address),
+        "estimates": drawing.node.contract and view.estimates_by_block.get(address),
+    }
+    if not any(remarks.values()):
+        return SafeString()
+    return view.render_remarks(drawing.context | remarks)
+
+
+def _follows_blank(node: Node, canvas: Canvas) -> bool:
+    """Whether a value is only asked for once its block has any, or once its limit is stated."""
+    if node.parent and node.spec.name in LIMITS_BY_ACTION:
+        return node.parent[LIMITS_BY_ACTION[node.spec.name]].address in canvas.blank_addresses
+    return bool(canvas.blank_addresses) and not canvas.drawing.node.is_stated
+
+
+def _lacks_results(view: DocumentView, block: Node) -> bool:
+    if not block.block.has_test_results or not documents.dump(block.stored):
+        return False
+    return view.scenario_results == {}
+
+
+def _list_findings(drawing: Drawing) -> list[tuple[Node, Finding]]:
+    by_block, address = drawing.view.findings_by_block, drawing.node.address
+    findings = by_block.get(address, [])
+    if drawing.form and (follower := drawing.node.block.find_follower(drawing.node)):
+        return findings + [(node, finding) for node, finding in by_block.get(follower.address, []) if finding.repair]
+    return findings
+
+
+def _count_remarks(view: DocumentView, contract_address: str) -> SafeString:
+    counts: Counter[tuple[str, str]] = Counter()
+    for address, findings in view.findings_by_block.items():
+        if is_within(address, contract_address):
+            counts.update((finding.severity, finding.severity) for _, finding in findings)
+    for address in view.live_values:
+        if is_within(address, contract_address):
+            counts["live", "live difference"] += 1
+    remarks = [(kind, format_count(count, noun)) for (kind, noun), count in sorted(counts.items())]
+    return format_html_join(" ", '<span class="remark is-{} is-count" tabindex="-1">{}</span>', remarks)

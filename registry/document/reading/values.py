@@ -1,0 +1,132 @@
+"""Draws one value for reading, in the document's words."""
+
+import json
+import re
+
+from django.utils.html import conditional_escape, escape, format_html
+from django.utils.safestring import SafeString
+
+from registry.document.comparing import marking
+from registry.document.document_view import DocumentView
+from registry.document.nodes import NEW_ROW, Node
+from registry.document.pickers import SAFE_TO_REPEAT
+from registry.document.reading.drawing import Drawing
+from registry.document.reading.field_descriptions import describe_custom_field, describe_field
+from registry.document.templating import render_template
+from registry.document.wording import format_value, format_waits
+
+_LONG_WORD = re.compile(r"[^\s-]{21}")
+"""Only these may break anywhere. A table would otherwise squeeze short words too."""
+_BLANK = re.compile(r'class="(?:value|entry)[a-z -]* is-blank[^<>]*>')
+_LITERAL_FIELDS = (
+    "url",
+    "address",
+    "token_endpoint",
+    "header",
+    "idempotency_header",
+    "scopes",
+    "webhook",
+    "file_pattern",
+)
+MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
+
+
+def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
+    """`question` makes a missing value a blank of a draft. `derived` is what applies while it is missing."""
+    view, address = drawing.view, node.address
+    classes = f"value is-{node.spec.kind}"
+    if node.change and node.is_value:
+        content = _draw_change(drawing, node)
+        if (node.answer or derived) and node.stored in (None, ()):
+            content += format_html(" <ins>{}</ins>", node.answer_text or derived)
+    elif node.answer_text:
+        classes, content = "value is-answer", escape(node.answer_text)
+    elif derived and not node.is_stated and node.parent and format_waits(node.parent.earlier_self) != derived:
+        content = marking.mark_texts(format_waits(node.parent.earlier_self), derived)
+    elif node.is_stated:
+        content = _draw_content(drawing, node)
+    elif derived:
+        content = escape(derived)
+    elif question and view.is_draft:
+        classes, content = "value is-blank", escape(question)
+        if node.spec.kind in ("choice", "yesno"):
+            classes += " has-choices"
+    elif node.parent and node.parent.identity == NEW_ROW:
+        classes, content = "value is-new", SafeString()
+    else:
+        classes, content = "value not-stated", SafeString("not stated" if question else "—")
+    if node.spec.name in _LITERAL_FIELDS and node.stored:
+        classes += " is-literal"
+    element = "div" if node.spec.kind == "code" else "span"
+    return format_html(
+        '<{0} class="{1}" id="{2}" data-address="{3}"{5}>{4}</{0}>',
+        element,
+        classes,
+        node.fragment,
+        address,
+        content,
+        draw_field_attributes(view, node),
+    )
+
+
+def count_blanks(html: str) -> int:
+    """Count them as the script does. Users' text can't look like one, because its angle brackets are escaped."""
+    return len(_BLANK.findall(html))
+
+
+def draw_field_attributes(view: DocumentView, node: Node) -> SafeString:
+    """Return the value's place and its text as it is typed, from which the script makes a field."""
+    if not view.has_fields or not node.is_typed or node.change == "removed":
+        return SafeString()
+    attributes = format_html(' data-place="{}" data-text="{}"', node.id, view.names.write(node))
+    if custom_field := view.names.find_custom_field(node):
+        attributes += format_html(' data-field="{}"', json.dumps(describe_custom_field(node, custom_field)))
+    elif node.pattern == SAFE_TO_REPEAT:
+        attributes += format_html(' data-field="{}"', json.dumps(describe_field(node)))
+    return attributes
+
+
+def _draw_change(drawing: Drawing, node: Node) -> SafeString:
+    """A note's source shows where its links lead, and the note itself how it reads."""
+    marks = marking.mark_change(node, drawing.view)
+    if node.stored is None or node.change == "removed":
+        return marks
+    if node.spec.language == "markdown":
+        fold = '{}<details class="fold"><summary>As it reads</summary>{}</details>'
+        return format_html(fold, marks, _draw_content(drawing, node))
+    if drawing.node.block.takes_files and (url := _find_link(drawing, node)):
+        return format_html('{} <a href="{}">Open the file</a>', marks, url)
+    return marks
+
+
+def _draw_content(drawing: Drawing, node: Node) -> SafeString:
+    if node.spec.kind == "code" and drawing.view.is_on_paper:
+        return SafeString()
+    if node.spec.language == "markdown":
+        return format_html('<div class="free-text">{}</div>', drawing.view.render_note(node.stored))
+    if node.spec.kind == "code":
+        record = drawing.view.record
+        is_large = len(record.contracts) > MAX_CONTRACTS_WITH_COLORED_SCHEMAS
+        return render_template("document/code.html", {"node": node, "record": record, "is_large": is_large})
+    text = format_value(node, drawing.view.names)
+    content = conditional_escape(text)
+    if _LONG_WORD.search(text):
+        content = format_html('<span class="long-word">{}</span>', text)
+    url = _find_link(drawing, node)
+    if not url:
+        return content
+    if drawing.view.is_editable:
+        link = '{0}<a class="opens no-print" href="{1}" rel="noreferrer" aria-label="Open {2}"></a>'
+        return format_html(link, content, url, text)
+    return format_html('<a href="{}" rel="noreferrer">{}</a>', url, content)
+
+
+def _find_link(drawing: Drawing, node: Node) -> str:
+    block, name = drawing.node.block, node.spec.name
+    if name == block.web_link and node.stored.startswith(("https://", "http://")) and " " not in node.stored:
+        return str(node.stored)
+    if name in block.pages:
+        return drawing.view.build_link(block.pages[name], node.stored)
+    if block.takes_files and name == "name" and node.parent and node.parent.stored in drawing.view.stored_files:
+        return drawing.view.build_link("attachment", node.parent.stored.sha256, node.stored)
+    return ""

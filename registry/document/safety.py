@@ -1,0 +1,87 @@
+"""The control "Safe to repeat". The provider's behaviour decides the answer, so nothing is preselected."""
+
+from django.utils.text import capfirst
+
+from registry.delivery.repeated_writes import has_retries
+from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.writing.safe_to_repeat import (
+    BY_NATURE,
+    NO,
+    USUAL_HEADER,
+    WITH_HEADER,
+    give_answer,
+    parse_answer,
+    read_answer,
+)
+from registry.document.nodes import Node
+from registry.document.pickers import SAFE_TO_REPEAT
+
+_FIELDS = ("idempotent", "idempotent_by_nature", "idempotency_header", "idempotency_key_lifetime")
+
+
+def list_choices(control: Node) -> list[tuple[str, str]]:
+    """A plain yes is only offered where nothing is retried by an SDK, or while it is the stored answer."""
+    assert control.parent is not None
+    contract = control.parent.stored
+    header = contract.idempotency_header or USUAL_HEADER
+    is_call = contract.protocol in CALL_PROTOCOLS
+    answers = [NO, BY_NATURE if is_call else "yes"]
+    if is_call or (
+        contract.protocol not in (None, "other")
+        and control.parent["idempotency_header"].spec.applies_to(contract.protocol)
+    ):
+        answers.append(WITH_HEADER + header)
+    return [(answer, capfirst(answer)) for answer in dict.fromkeys([*answers, read_answer(contract)]) if answer]
+
+
+def is_reasoned_yes(node: Node, text: str) -> bool:
+    return node.pattern == SAFE_TO_REPEAT and parse_answer(text) not in (None, NO)
+
+
+def is_asked(contract: Node) -> bool:
+    return has_retries(contract.stored) and not (contract["idempotent"].is_stated or contract.stored.idempotency_header)
+
+
+def spread_answer(contract: Node) -> list[str]:
+    """Set all values of a newly chosen answer. Return a remark if operations lose their own permission."""
+    before = contract.stored
+    answer = _find_new_answer(contract)
+    if answer is None:
+        return []
+    answered = give_answer(before.model_copy(update={name: contract[name].stored for name in _FIELDS[1:]}), answer)
+    for name in _FIELDS:
+        if contract[name].stored != getattr(answered, name):
+            contract[name].stored, contract[name].typed = getattr(answered, name), None
+        if contract[name].stored is not None:
+            contract[name].set_answer(None)
+    if answered.policy == before.policy:
+        return []
+    rows = contract["policy"]["operations"]
+    remaining = {row.operation: row for row in answered.policy.operations}
+    rows.set_rows([row for row in rows if row.stored.operation in remaining])
+    for row in rows:
+        row["idempotent"].stored = remaining[row.stored.operation].idempotent
+    return ["No operation is marked as safe to repeat any more. Undo takes that back."]
+
+
+def _find_new_answer(contract: Node) -> str | None:
+    """Typing a header is an answer too, and deleting it withdraws that answer."""
+    before, control, header = contract.stored, contract["idempotent"], contract["idempotency_header"].stored
+    chosen = parse_answer(control.typed or "")
+    if chosen and chosen != read_answer(before):
+        is_named_beside = chosen.startswith(WITH_HEADER) and header
+        return f"{WITH_HEADER}{header}" if is_named_beside and header != before.idempotency_header else chosen
+    if not control.stored and control.stored is not before.idempotent:
+        return NO if control.stored is False else ""
+    if header and not before.idempotency_header:
+        return f"{WITH_HEADER}{header}"
+    if before.idempotency_header and not header and control.stored:
+        return ""
+    return None
+
+
+def follow_answer(settings: Node) -> None:
+    """An operation that must never be repeated has no retries."""
+    is_forbidden_now = settings["idempotent"].stored is False and settings.stored.idempotent is not False
+    if is_forbidden_now and not settings["retry"]["max_retries"].is_stated:
+        settings["retry"]["max_retries"].stored = 0
