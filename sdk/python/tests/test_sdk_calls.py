@@ -263,6 +263,17 @@ def test_call_stays_within_bounds_for_any_provider_behavior(
         assert all(outcome in certain for outcome in outcomes[:-1]), "what may have been carried out is not repeated"
 
 
+@given(policy=policies, method=st.sampled_from(["POST", "PATCH"]), played=st.lists(results, min_size=1, max_size=14))
+def test_a_write_without_a_key_is_only_repeated_if_it_had_no_effect(
+    policy: dict[str, Any], method: str, played: list[Any]
+) -> None:
+    simulation = SimulatedCall(build_contract(**policy), RequestTraits(method, False, False), *played)
+    simulation.run(Random(0))
+    repeated = played[: len(simulation.sent) - 1]
+    refused = [outcome for outcome in played if isinstance(outcome, Answered) and outcome.status in (401, 429)]
+    assert all(outcome in [Failed("unreachable"), *refused] for outcome in repeated)
+
+
 def test_each_permit_is_returned_exactly_once() -> None:
     permits: list[Permit] = []
 

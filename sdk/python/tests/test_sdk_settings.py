@@ -7,7 +7,7 @@ import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 from integration_registry import Unusable, bounds
-from integration_registry.settings import Breaker, Limit, Retry, Timeouts, parse, parse_defaults
+from integration_registry.settings import Breaker, Limit, Retry, Settings, Timeouts, parse, parse_defaults
 from sdk_contract.registry import Registry
 
 DOCUMENT: dict[str, Any] = json.loads(Registry().release(7).body)
@@ -119,15 +119,26 @@ places = st.sampled_from(sorted([*(name.replace(".", "__") for name in bounds.WH
 
 
 @given(changes=st.dictionaries(places, values | st.integers(-2, 10), min_size=1, max_size=4))
-def test_no_document_yields_an_out_of_bounds_value(changes: dict[str, Any]) -> None:
+def test_a_garbled_document_is_refused_with_a_reason_unless_it_is_within_bounds(changes: dict[str, Any]) -> None:
     try:
         body = edit_document(**changes)
     except (KeyError, TypeError, AttributeError):
         assume(False)  # one change removed the parent of the next
     try:
         settings = parse(body)
-    except Unusable:
-        return
+    except Unusable as error:
+        assert str(error)  # noqa: PT017 - both outcomes are right
+    else:
+        check_bounds(settings)
+
+
+@given(st.fixed_dictionaries({}, optional={name: st.integers(*limits) for name, limits in bounds.WHOLE.items()}))
+def test_any_numbers_within_bounds_are_accepted_and_stay_within_them(numbers: dict[str, int]) -> None:
+    changes = {name.replace(".", "__"): number for name, number in numbers.items()}
+    check_bounds(parse(edit_document(**changes)))
+
+
+def check_bounds(settings: Settings) -> None:
     for contract in settings.contracts.values():
         numbers = {
             "retry.max_retries": contract.retry.max_retries,

@@ -40,6 +40,20 @@ PATCHES = st.dictionaries(
     min_size=1,
     max_size=2,
 )
+PLAUSIBLE_POLICIES = st.fixed_dictionaries(
+    {
+        "retry": st.fixed_dictionaries(
+            {"max_retries": st.integers(0, 1)}, optional={"base_delay_ms": st.integers(1, 1_000)}
+        )
+    },
+    optional={
+        "circuit_breaker": st.fixed_dictionaries(
+            {"failure_percent": st.integers(1, 100)},
+            optional={"open_seconds": st.integers(1, 600), "forced": st.sampled_from(["open", "closed"])},
+        ),
+        "timeouts": st.fixed_dictionaries({"total_ms": st.integers(6_000, 60_000)}),
+    },
+)
 
 
 def list_errors(record: Any) -> set[str]:
@@ -56,12 +70,25 @@ def try_override(contracts: dict[str, Any]) -> OverriddenRecord | InvalidRecord:
 @given(contracts=PATCHES)
 @example(contracts={"payments-api": {"retry": {"max_retries": 0}, "circuit_breaker": {"forced": "open"}}})
 @example(contracts={"payments-api": {"circuit_breaker": {"alert_after_seconds": None}}})
-def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> None:
+def test_a_garbled_override_is_refused_by_field_unless_it_is_within_bounds(contracts: dict[str, Any]) -> None:
     outcome = try_override(contracts)
     if isinstance(outcome, InvalidRecord):
         assert outcome.problems
         assert all(problem.path and problem.message for problem in outcome.problems)
-        return
+    else:
+        check_bounds(outcome)
+
+
+@given(policy=PLAUSIBLE_POLICIES)
+def test_a_plausible_override_is_served_within_bounds(policy):
+    outcome = apply_override(RECORD, "production", {"contracts": {"payments-api": policy}})
+    check_bounds(outcome)
+    served = compile_settings(outcome.record, "production", forced=outcome.forced)["contracts"]["payments-api"]
+    for part, values in policy.items():
+        assert values.items() <= served[part].items()
+
+
+def check_bounds(outcome: OverriddenRecord) -> None:
     served = compile_settings(outcome.record, "production", forced=outcome.forced)["contracts"]["payments-api"]
     for part in LIVE_PARTS:
         values = {name: value for name, value in served.get(part, {}).items() if name != "forced"}

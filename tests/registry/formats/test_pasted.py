@@ -2,7 +2,6 @@
 
 import json
 import shlex
-from contextlib import suppress
 
 import jsonschema
 import pytest
@@ -57,10 +56,20 @@ def test_no_credential_is_taken(arguments):
     assert SECRET not in repr(operation)
 
 
+@given(st.lists(st.sampled_from(["-H 'Accept: */*'", "-d a=1", "-X PUT", "-s", "--compressed", "\\\n"])), st.data())
+def test_the_url_is_found_at_any_place_among_the_options(words, choices):
+    words.insert(choices.draw(st.integers(0, len(words))), shlex.quote(URL))
+    assert curl.read_operation("curl " + " ".join(words)).fields["path"] == URL
+
+
 @given(st.lists(st.sampled_from(["-H", "-d", "-X", "--url", "'", '"', "$'\\x", "\\", "^", "[", ":", URL, " ", "\n"])))
-def test_any_command_is_read_or_refused(words):
-    with suppress(UnreadableText):
-        assert "://" in curl.read_operation("curl " + "".join(words)).fields["path"]
+def test_a_garbled_command_is_read_or_refused_with_a_reason(words):
+    try:
+        operation = curl.read_operation("curl " + "".join(words))
+    except UnreadableText as error:
+        assert str(error)  # noqa: PT017 - both outcomes are right
+    else:
+        assert "://" in operation.fields["path"]
 
 
 @given(

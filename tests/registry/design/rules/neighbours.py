@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from hypothesis import strategies as st
+
 from registry.design.record import DesignRecord, documents
 
 
@@ -42,3 +44,16 @@ def build_topic_record(**fields: Any) -> DesignRecord:
 
 def build_event_record(schema: str, kind: str = "com.example.order.placed.v1") -> DesignRecord:
     return build_record(events=[{"name": "order.PLACED", "type": kind, "data_schema": schema}])
+
+
+def call_records(consumer, provider, *, retries):
+    """Generate records between these systems. Arbitrary records hardly ever share one, so no rule would apply."""
+    contracts = st.builds(
+        build_contract,
+        st.just(consumer),
+        st.just(provider),
+        retries=retries,
+        total=st.none() | st.integers(100, 10_000),
+        limit=st.none() | st.integers(1, 1_000),
+    )
+    return contracts.map(build_record)

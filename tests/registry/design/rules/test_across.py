@@ -13,7 +13,13 @@ from registry.design.record import DesignRecord, pointers
 from registry.design.record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
 from registry.design.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
 from registry.design.rules.across.landscape import MIRRORS
-from tests.registry.design.rules.neighbours import build_contract, build_event_record, build_record, build_topic_record
+from tests.registry.design.rules.neighbours import (
+    build_contract,
+    build_event_record,
+    build_record,
+    build_topic_record,
+    call_records,
+)
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT
@@ -355,8 +361,13 @@ def test_survey_reports_each_problem_once() -> None:
     assert {entry.finding.code for entry in entries}.isdisjoint(MIRRORS)
 
 
-@given(st.lists(records(), min_size=1, max_size=4))
-def test_findings_of_any_records_point_at_fields(designs: list[DesignRecord]) -> None:
+@given(
+    call_records("shop", "orders", retries=st.integers(3, 6)),
+    call_records("orders", "payments", retries=st.integers(3, 6)),
+    st.lists(records(), max_size=3),
+)
+def test_findings_of_a_chain_among_any_records_point_at_fields(caller, called, others):
+    designs = [caller, called, *others]
     all_facts = [collect_facts(design, Owner(f"i-{place}", "0.1", "draft")) for place, design in enumerate(designs)]
     landscape = Landscape.from_facts(all_facts)
     for design_facts, design in zip(all_facts, designs, strict=True):
@@ -368,7 +379,7 @@ def test_findings_of_any_records_point_at_fields(designs: list[DesignRecord]) ->
             for other in finding.others:
                 assert other.integration != design_facts.owner.slug
                 pointers.resolve(designs[int(other.integration.removeprefix("i-"))], other.path)
-    survey(all_facts)
+    assert survey(all_facts)
 
 
 def test_finding_has_no_others_by_default_and_others_have_titles() -> None:

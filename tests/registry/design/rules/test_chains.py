@@ -67,7 +67,7 @@ def measure_distances(all_calls: list[Call], call: Call, *, ahead: bool, open_on
     return distances
 
 
-@given(calls(), st.integers(0, 40))
+@given(calls(), st.integers(0, 2) | st.integers(0, 40))
 def test_worst_chain_matches_an_exhaustive_search(all_calls: list[Call], above: int) -> None:
     network, every = Network(all_calls), list(iter_chains(all_calls))
     for call in all_calls:

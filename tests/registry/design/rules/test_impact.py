@@ -3,11 +3,18 @@ two records.
 """
 
 from hypothesis import given
+from hypothesis import strategies as st
 
 from registry.design.record import DesignRecord
 from registry.design.record.findings import RelatedPlace
 from registry.design.rules import Facts, Impact, Owner, assess_impact, collect_facts
-from tests.registry.design.rules.neighbours import build_contract, build_event_record, build_record, build_topic_record
+from tests.registry.design.rules.neighbours import (
+    build_contract,
+    build_event_record,
+    build_record,
+    build_topic_record,
+    call_records,
+)
 from tests.strategies import records
 
 
@@ -119,11 +126,23 @@ def test_unrelated_change_has_no_impact() -> None:
     assert list_impacts(alone[0], alone[0], shop=SHOP) == []
 
 
+@given(
+    call_records("orders", "payments", retries=st.integers(0, 2)),
+    call_records("orders", "payments", retries=st.integers(3, 6)),
+    call_records("shop", "orders", retries=st.integers(1, 6)),
+)
+def test_more_retries_below_a_retrying_caller_have_a_text_and_a_verdict(before, after, caller):
+    impacts = list_impacts(before, after, caller=caller)
+    assert "worse" in [impact.verdict for impact in impacts]
+    for impact in impacts:
+        assert impact.text
+        assert impact.verdict in {"worse", "better", "neutral"}
+    assert list_impacts(after, after, caller=caller) == []
+
+
 @given(records(), records(), records())
-def test_any_change_has_a_well_formed_impact(before: DesignRecord, after: DesignRecord, third: DesignRecord) -> None:
-    for effect in list_impacts(before, after, third=third):
-        assert effect.text
-        assert effect.verdict in {"worse", "better", "neutral"}
+def test_any_records_can_be_compared_and_equal_ones_have_no_impact(before, after, third):
+    list_impacts(before, after, third=third)
     assert list_impacts(after, after, third=third) == []
 
 
