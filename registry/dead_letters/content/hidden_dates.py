@@ -38,6 +38,9 @@ class HiddenDates:
             for moment in _list_moments(value):
                 self._clocks_by_day.setdefault(moment.date(), set()).add(moment.time())
 
+    def __bool__(self) -> bool:
+        return bool(self._clocks_by_day)
+
     def find(self, lowered: str) -> Iterator[tuple[int, int]]:
         for match in _DATE.finditer(lowered) if self._clocks_by_day else ():
             if any(map(self._is_hidden, _parse(match[0]))):

@@ -5,6 +5,8 @@ import html
 import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime
+from functools import cached_property
+from itertools import chain
 from typing import Any
 
 from registry.dead_letters.content import hidden_parts, spellings
@@ -24,6 +26,7 @@ MAX_LABELS = 50_000
 """The maximum number of values that are read after field names in one text."""
 MAX_VALUE_LENGTH = 20_000
 DATE_PARTS = ("year", "month", "day")
+_PLAIN = re.compile(r"[\w .,:;@#/()+!?*-]*", re.ASCII)
 
 
 class HiddenValues:
@@ -31,21 +34,39 @@ class HiddenValues:
 
     def __init__(self, values: Iterable[str] = (), *, min_length: int = 1, with_parts: bool = False) -> None:
         self.values = frozenset(value.strip() for value in values if len(value.strip()) >= min_length) - {HIDDEN}
-        self._spellings: set[str] = set()
-        for value in self.values:
-            self._spellings.update(_fold(text) for text in spellings.list_spellings(value) if len(text) >= min_length)
-        divisible_values = list(hidden_parts.choose_divisible(self.values)) if with_parts else []
-        self._fragments = hidden_parts.Fragments(map(_fold, divisible_values))
-        self._parts: set[str] = set()
-        for value in divisible_values:
-            self._parts.update(map(_fold, hidden_parts.list_parts(value)))
-        self._parts -= self._spellings
-        self._spellings |= self._parts
-        self._spellings -= {"", " "}
+        self._min_length = min_length
+        self._divisible_values = list(hidden_parts.choose_divisible(self.values)) if with_parts else []
         self._dates = HiddenDates(self.values)
-        self._lengths: dict[str, set[int]] = {}
+        self._has_dates = bool(self._dates)
+
+    @cached_property
+    def _whole_spellings(self) -> set[str]:
+        texts = chain.from_iterable(map(spellings.list_spellings, self.values))
+        return {_fold(text) for text in texts if len(text) >= self._min_length}
+
+    @cached_property
+    def _parts(self) -> set[str]:
+        parts = chain.from_iterable(map(hidden_parts.list_parts, self._divisible_values))
+        return set(map(_fold, parts)) - self._whole_spellings
+
+    @cached_property
+    def _fragments(self) -> hidden_parts.Fragments:
+        return hidden_parts.Fragments(map(_fold, self._divisible_values))
+
+    @cached_property
+    def _spellings(self) -> set[str]:
+        return (self._whole_spellings | self._parts) - {"", " "}
+
+    @cached_property
+    def _shortest_first(self) -> list[str]:
+        return sorted(self._spellings, key=len)
+
+    @cached_property
+    def _lengths(self) -> dict[str, set[int]]:
+        lengths: dict[str, set[int]] = {}
         for spelling in self._spellings:
-            self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
+            lengths.setdefault(spelling[:2], set()).add(len(spelling))
+        return lengths
 
     def redact(self, text: str, *, with_parts: bool = True) -> str:
         """Return the text with dots in place of each value."""
@@ -60,6 +81,22 @@ class HiddenValues:
     def occur_in(self, text: str) -> bool:
         return any(self._find(text))
 
+    def occur_in_plain(self, text: str) -> bool:
+        """Give the answer of `occur_in` faster, for a text that `is_plain`."""
+        if self._divisible_values or len(self._spellings) > MAX_DIRECT_SEARCH:
+            return self.occur_in(text)
+        if self._has_dates and any(self._dates.find(text.lower())):
+            return True
+        if not self._shortest_first or len(text) < len(self._shortest_first[0]):
+            return False
+        folded = _unify_spaces(text.lower())
+        for spelling in self._shortest_first:
+            if len(spelling) > len(text):
+                break
+            if spelling in folded:
+                return self.occur_in(text)
+        return False
+
     def occur_encoded_in(self, content: str | bytes) -> bool:
         """Whether a value is in binary data or in Base64, where it can't be replaced."""
         if not self.values:
@@ -71,7 +108,7 @@ class HiddenValues:
         return self.occur_in(spellings.decode_base64_text(text))
 
     def _find(self, text: str, *, with_parts: bool = True) -> Iterator[tuple[int, int]]:
-        if not self.values:
+        if not self.values or not text:
             return
         try:
             readings = list_readings(text)
@@ -108,6 +145,14 @@ class HiddenValues:
                 if folded[start : start + length] in self._spellings:
                     candidates.add(folded[start : start + length])
         return candidates
+
+
+def is_plain(text: str) -> bool:
+    """Whether a text is ASCII and stands only for itself: it has no escapes, markup, labels or Base64."""
+    try:
+        return bool(_PLAIN.fullmatch(text)) and not spellings.decode_base64_text(text) and len(list_readings(text)) == 1
+    except TooManyReadings:
+        return False
 
 
 def list_scalars(value: Any) -> Iterator[str]:
@@ -194,6 +239,8 @@ def _read_labelled_value(text: str, start: int) -> list[str]:
 
 
 def _fold(text: str) -> str:
+    if text.isascii() and "\r" not in text:
+        return _unify_spaces(text.lower())
     return _unify_spaces(Reading(text).fold_case().text)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from functools import lru_cache
 from typing import Any, Self
 
 from registry.brokers import Headers, Value, to_text
@@ -14,6 +15,7 @@ from registry.dead_letters.content import hidden_values, loose_fields, spellings
 from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.readings import MIN_BASE64_LENGTH
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, xml_fields
 from registry.dead_letters.failure_headers import NO_FAILURE, Failure
 from registry.design.record.findings import InvalidRecord
@@ -31,8 +33,11 @@ CHARS_PER_INVALID = 10
 MIN_COPY_LENGTH = 4
 """A shorter value in another field, a key or an ID is taken for a coincidence, and not for a copy of a masked value."""
 _XML = re.compile(r"<(?:[?!]|[A-Za-z_][^<>]*/>|[A-Za-z_][^<>]*>.*</)", re.DOTALL)
+MAX_PLAIN_LENGTH = 1_000
 MAX_EMBEDDED_DEPTH = 20
 """Below this depth, JSON in a string is hidden as a whole."""
+MAX_PATH_GROWTH = 50
+"""The listed paths of hidden values are at most so many times as long as the body. Each repeats the keys above it."""
 ENCODED = "data_base64"
 """The field of a CloudEvent that holds binary data, which isn't searched."""
 
@@ -91,6 +96,7 @@ class Mask:
         self.values = self.copies = HiddenValues()
         """The masked values of one message, and those that are long enough to recognize a copy: see `bind`."""
 
+        self._is_plain = lru_cache(maxsize=2_000)(hidden_values.is_plain)
         self.hides_sentences = False
         """Whether the body's schema is missing: its masked values are unknown then, and any text may quote one."""
 
@@ -149,7 +155,8 @@ class Mask:
             yield from hidden_values.list_masked_texts(value)
         elif isinstance(value, dict | list):
             for step, member in value.items() if isinstance(value, dict) else enumerate(value):
-                yield from self._list_values(member, (*steps, step), depth)
+                if not self._is_ordinary(step, member):
+                    yield from self._list_values(member, (*steps, step), depth)
         elif isinstance(value, str | bytes):
             for content in [value] if isinstance(value, str) else hidden_values.decode_loosely(value):
                 yield from hidden_values.list_labelled_values(content, self.field_names)
@@ -157,14 +164,23 @@ class Mask:
             if depth < hidden_values.MAX_WRAPPINGS and (inner := hidden_values.unwrap(value)) is not None:
                 yield from self._list_values(inner, steps, depth + 1)
 
+    def _is_ordinary(self, step: str | int, value: Any) -> bool:
+        """Whether this is a number or a plain text that no mask names. Most fields are, and can only be copies."""
+        if step == ENCODED or str(step).lower() in self.field_names:
+            return False
+        if type(value) is str:
+            return len(value) <= MAX_PLAIN_LENGTH and self._is_plain(value)
+        return type(value) in (int, exact_json.Number)
+
     def __bool__(self) -> bool:
         return bool(self.paths)
 
     def hides(self, steps: Sequence[str | int]) -> bool:
         """Whether the value at this path is hidden. List indexes are ignored."""
-        names = tuple(str(step).lower() for step in steps if not isinstance(step, int))
-        if not names or isinstance(steps[-1], int):
+        if not steps or isinstance(steps[-1], int) or str(steps[-1]).lower() not in self.field_names:
             return False
+        keys = [step for step in steps if not isinstance(step, int)]
+        names = tuple(str(key).lower() for key in keys[-max(map(len, self.paths)) :])
         return any(names[-len(path) :] == path for path in self.paths)
 
     def hides_header(self, name: str) -> bool:
@@ -222,9 +238,20 @@ class Mask:
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             return HIDDEN
         if isinstance(value, dict):
-            return {name: self.apply(member, (*steps, name)) for name, member in value.items()}
+            return {name: self._apply_to_member(member, steps, name) for name, member in value.items()}
         if isinstance(value, list):
-            return [self.apply(element, (*steps, index)) for index, element in enumerate(value)]
+            return [self._apply_to_member(element, steps, index) for index, element in enumerate(value)]
+        return value
+
+    def _apply_to_member(self, value: Any, parent: tuple[str | int, ...], step: str | int) -> Any:
+        if not self._is_ordinary(step, value):
+            return self.apply(value, (*parent, step))
+        if type(value) is str:
+            return HIDDEN if self.copies.occur_in_plain(value) else value
+        for text in (str(value),) if type(value) is int else {value.text, repr(float(value))}:
+            occurs_in = self.copies.occur_in_plain if len(text) < MIN_BASE64_LENGTH else self.copies.occur_in
+            if occurs_in(text):
+                return HIDDEN
         return value
 
     def iter_hidden_paths(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
@@ -402,10 +429,18 @@ def _mask_body(body: bytes, mask: Mask) -> tuple[str, str, tuple[str, ...]]:
         if mask:
             return HIDDEN, "hidden", (BODY,)
         return (*_decode(body), ())
-    hidden = tuple(format_path(steps) for steps in mask.iter_hidden_paths(value))
+    hidden = tuple(_list_hidden_paths(value, mask, MAX_PATH_GROWTH * len(body)))
     if BODY in hidden or (mask and isinstance(value, str)):
         return HIDDEN, "hidden", (BODY,)
     return exact_json.dump(mask.apply(value), indent=2), "json", hidden
+
+
+def _list_hidden_paths(value: Any, mask: Mask, room: int) -> Iterator[str]:
+    for path in map(format_path, mask.iter_hidden_paths(value)):
+        yield path
+        room -= len(path)
+        if room < 0:
+            return
 
 
 def _mask_header(name: str, value: Value, mask: Mask) -> MaskedHeader:

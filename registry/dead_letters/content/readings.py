@@ -13,12 +13,15 @@ from typing import NamedTuple
 
 from registry.dead_letters.content.spellings import decode_base64_text
 
+MIN_BASE64_LENGTH = 16
 MAX_READINGS = 300
 MAX_TOTAL_LENGTH = 20_000_000
 CONTROL_CHARACTERS = {"n": "\n", "r": "\r", "t": "\t", "b": "\b", "f": "\f", "v": "\v"}
 DOT_ABOVE = "\u0307"
 _HEX = "[0-9a-f]"
 _MIME_WORD = r"=\?[\w-]{1,30}\?[bq]\?[^?\s]*\?="
+_MAY_BE_ENCODED = re.compile(rf"""[%&\\='"]|[\w+/-]{{{MIN_BASE64_LENGTH}}}""", re.ASCII)
+"""Each of the DECODERS needs one of these."""
 
 
 class TooManyReadings(Exception):
@@ -84,6 +87,8 @@ class Reading:
 def list_readings(text: str) -> list[Reading]:
     """Return the text, and each text that undoing encodings makes of it. Raises TooManyReadings."""
     readings = [Reading(text)]
+    if not _MAY_BE_ENCODED.search(text):
+        return readings
     known_texts = {text}
     for reading in readings:
         for decoder in DECODERS:
@@ -170,6 +175,7 @@ DECODERS = (
     _build_decoder(_decode_bytes, _build_bytes_pattern(r"=(?:\r?\n=)?"), r"=\r?\n"),
     _build_decoder(lambda quotes: quotes[0], "''", '""'),
     _build_decoder(
-        lambda text: decode_base64_text(text) or text, r"\b(?=[\w+/-]{16})(?:[\w+/]{60,76}\r?\n)*[\w+/-]*={0,2}"
+        lambda text: decode_base64_text(text) or text,
+        rf"\b(?=[\w+/-]{{{MIN_BASE64_LENGTH}}})(?:[\w+/]{{60,76}}\r?\n)*[\w+/-]*={{0,2}}",
     ),
 )

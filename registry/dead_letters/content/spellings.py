@@ -13,7 +13,7 @@ MAX_ENCODED_SIZE = 2_000
 """Longer values are only searched for as text."""
 MAX_UNPACKED_SIZE = 1_000_000
 _BASE64 = re.compile(r"[A-Za-z0-9+/_-]{2,}={0,2}")
-_FROM_URL_SAFE, _TO_URL_SAFE = str.maketrans("-_", "+/", "\r\n"), str.maketrans("+/", "-_")
+_FROM_URL_SAFE = str.maketrans("-_", "+/", "\r\n")
 _DECIMAL = re.compile(r"-?[0-9]{1,30}(\.[0-9]{1,30})?")
 _ACCOUNT_NUMBER = re.compile(r"[A-Za-z]{0,2}[0-9][0-9A-Za-z]{11,33}")
 
@@ -31,6 +31,8 @@ def list_spellings(value: str) -> set[str]:
 
 def decode_base64(text: str) -> bytes:
     """Return the bytes of any variant of Base64, unpacked if they are gzip. Empty if the text isn't Base64."""
+    if " " in text or "." in text:
+        return b""
     text = text.translate(_FROM_URL_SAFE)
     if not _BASE64.fullmatch(text):
         return b""
@@ -67,11 +69,13 @@ def _list_encoded(raw: bytes) -> Iterator[str]:
     if not MIN_ENCODED_SIZE <= len(raw) <= MAX_ENCODED_SIZE:
         return
     yield from (raw.hex(), raw.hex(" "), raw.hex("-"), raw.hex(":"))
-    yield from (", ".join(map(str, memoryview(raw).cast("b"))), " ".join(map(str, raw)), ",".join(map(str, raw)))
+    numbers = str(list(raw))[1:-1]
+    yield numbers if raw.isascii() else ", ".join(map(str, memoryview(raw).cast("b")))
+    yield from (numbers.replace(",", ""), numbers.replace(" ", ""))
     texts = [base64.b64encode(raw).decode()]
     # Within a longer Base64 text, the characters depend on the position. Those at the ends also hold other bytes.
     for offset in range(3):
         text = base64.b64encode(bytes(offset) + raw).decode()
         texts.append(text[(offset * 4 + 2) // 3 : (offset + len(raw)) * 4 // 3])
     for text in texts:
-        yield from (text, text.translate(_TO_URL_SAFE))
+        yield from (text, text.replace("+", "-").replace("/", "_"))
