@@ -12,9 +12,10 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.dead_letters import search_notes
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import get_readable_source
-from console.dead_letters.statuses import STATUSES
+from console.dead_letters.statuses import STATUSES, build_condition
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.numbers import parse_number
@@ -83,7 +84,10 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
         except DomainError as error:
             refusal = error
     group = DeadLetterGroup.objects.filter(source=letter_source, pk=parse_number(filters.texts["group"]) or 0).first()
+    selector = filters.narrow_to_selection().build_selector(letter_source, by)
+    states = build_condition(filters.narrow_to_selection().state)
     context = {
+        "notes": search_notes.build(letter_source, selector, selector.find_search(letter_source), states),
         "source": letter_source,
         "group": group,
         "marked": filters.selected,

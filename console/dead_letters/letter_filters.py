@@ -14,7 +14,7 @@ from console.dead_letters import statuses
 from console.forms.numbers import parse_number
 from console.lists.list_pages import Choice
 from console.lists.listings import clean_param
-from registry.dead_letters.content import search_terms
+from registry.dead_letters.content import search_parsing, search_terms
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.design.record.findings import Problem
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
@@ -129,7 +129,7 @@ class LetterFilters:
     def clauses(self) -> search_terms.Clauses:
         """The terms of the search; none if it is invalid."""
         try:
-            return search_terms.parse(self.texts["search"])
+            return search_parsing.parse(self.texts["search"])
         except Invalid:
             return []
 

@@ -87,8 +87,8 @@ def build_column_cards(sample: list[DeadLetter], filters: LetterFilters, others:
 
 
 def _add_term(filters: LetterFilters, term: Term) -> str:
-    clauses = [clause for clause in filters.clauses if clause != [term]]
-    return filters.change(search=search_terms.write([*clauses, [term]])).query
+    clauses = [clause for clause in filters.clauses if clause != term]
+    return filters.change(search=search_terms.write([*clauses, term])).query
 
 
 def _label(term: Term) -> str:

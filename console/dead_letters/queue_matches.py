@@ -5,7 +5,7 @@ from typing import Any
 
 from django.db.models import QuerySet
 
-from console.dead_letters import statuses
+from console.dead_letters import search_notes, statuses
 from console.dead_letters.letter_filters import LetterFilters
 from registry.dead_letters.content import shared_values
 from registry.dead_letters.redrives.selector import MAX_COUNTED, MAX_MS, limit_duration
@@ -27,6 +27,7 @@ class Matches:
     is_count_cut: bool = False
     sample: list[DeadLetter] = field(default_factory=list)
     search: LetterSearch | None = None
+    notes: search_notes.SearchNotes | None = None
     unindexed_count: int = 0
     problems: list[Problem] = field(default_factory=list)
 
@@ -50,6 +51,7 @@ def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: s
                 is_count_cut=count > max_count,
                 sample=_load_sample(parts),
                 search=search,
+                notes=search_notes.build(source, selector, search, statuses.build_condition(filters.state)),
                 unindexed_count=selector.count_unindexed(source),
             )
     except Invalid as error:

@@ -1,8 +1,6 @@
 """The page of one queue: the search, what the matching messages share, and the messages."""
 
-from collections.abc import Collection
 from http import HTTPStatus
-from itertools import chain
 from typing import Any
 
 from django.db.models import OuterRef, Subquery
@@ -28,7 +26,6 @@ from registry.dead_letters import destinations, trends
 from registry.dead_letters.advice import STILL_FAILING
 from registry.dead_letters.collection import first_look, reading_modes
 from registry.dead_letters.content import search_terms, shared_values
-from registry.dead_letters.content.visible_fields import VisibleFields
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.models import (
@@ -149,17 +146,10 @@ def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[st
             sorted([*column_cards, *varied_cards], key=lambda card: card.has_one_value), MAX_CARDS, "fields"
         ),
         "common_cards": shorten(common_cards, MAX_CARDS, "fields"),
-        "unknown_fields": _list_unknown_fields(filters, fields),
-        "any_term_query": filters.change(search=search_terms.write([list(chain(*filters.clauses))])).query,
+        "any_term_query": filters.change(search=str(search_terms.join(filters.clauses, needs_all=False))).query,
         "rows": rows,
         "has_notes": any(row.note for row in rows),
         "has_assignees": any(row.letter.assignee_id for row in rows),
         "has_sent_letters": any(row.letter.state in (State.PUBLISHED, State.UNCERTAIN) for row in rows),
         "may_reopen": any(row.letter.state != State.OPEN and not row.letter.twin_id for row in rows),
     }
-
-
-def _list_unknown_fields(filters: LetterFilters, fields: Collection[VisibleFields]) -> list[str]:
-    """With a misspelt name, `!=` matches every message."""
-    names = [term.field for term in chain(*filters.clauses) if term.is_negated and term.value is not None]
-    return [name for name in names if fields and not any(message.find_paths(name) for message in fields)]

@@ -73,4 +73,5 @@ def search_all(request: PageRequest) -> HttpResponse:
         matches = queue_matches.load(letter_source, filters, by, "") if time.monotonic() < deadline else None
         rows.append((letter_source, filters.build_url(letter_source), matches))
     rows.sort(key=lambda row: -row[2].count if row[2] else 0)
-    return render(request, "console/dead_letters/search.html", {"text": text, "rows": rows})
+    meaning = next((matches.notes.meaning for *_, matches in rows if matches and matches.notes), "")
+    return render(request, "console/dead_letters/search.html", {"text": text, "meaning": meaning, "rows": rows})

@@ -6,7 +6,7 @@ from typing import Any
 from uuid import uuid4
 
 from django.contrib import messages
-from django.db.models import Max, QuerySet
+from django.db.models import Max, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render, resolve_url
 from django.utils import timezone
@@ -15,7 +15,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
-from console.dead_letters import statuses
+from console.dead_letters import search_notes, statuses
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.redrive_progress import NO_REASON
@@ -179,6 +179,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "left_out_count": _count_left_out(selection, filters),
         "max_letters": MAX_LETTERS,
         "chosen": _describe_selection(letter_source, filters, selector),
+        "notes": search_notes.build(letter_source, selector, selector.find_search(letter_source), Q(state="open")),
         "posted": typed,
         "key": typed["idempotency_key"] or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
@@ -318,7 +319,7 @@ def _start(
 
 def _describe_selection(source: DeadLetterSource, filters: LetterFilters, selector: Selector) -> list[str]:
     group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
-    return [label for label, _ in filters.narrow_to_selection().change(state="").chips(group)]
+    return [label for label, _ in filters.narrow_to_selection().change(state="", search="").chips(group)]
 
 
 def _count_left_out(selection: QuerySet[DeadLetter], filters: LetterFilters) -> int:

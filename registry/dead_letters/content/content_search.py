@@ -20,7 +20,7 @@ from registry.dead_letters.content import payloads
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
-from registry.dead_letters.content.term_matching import TermMatcher
+from registry.dead_letters.content.term_matching import FIRST_GRAMMAR, TermMatcher
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
 from registry.services.background import queues
@@ -34,6 +34,7 @@ WORKER_RUN_S = 10
 MAX_MATCHES = 10_000
 MAX_TERM_MATCHES = 100_000
 """As many as one redrive sends."""
+MAX_EXCLUDED = 5_000
 MAX_RUNNING = 10
 """The maximum number of running searches in one source. Another one stops the oldest."""
 RETENTION = timedelta(days=1)
@@ -48,17 +49,22 @@ SKIPPED_STATES: dict[str, tuple[str, ...]] = {
 }
 
 
-def find_or_start(source: DeadLetterSource, text: str, kind: str = Kind.TEXT) -> LetterSearch:
+def find_or_start(
+    source: DeadLetterSource, text: str, kind: str = Kind.TEXT, grammar: int = FIRST_GRAMMAR
+) -> LetterSearch:
     """Return the search for a text. One that was done continues with the messages collected since. Raises Invalid."""
     try:
         cipher = SourceCipher(source.sealed_key)
     except DecryptionError as error:
         raise Invalid([Problem("body", "can't be searched", str(error))]) from None
-    _build_matcher(source, text, kind)  # Refuses a text that it doesn't understand, before that is stored.
-    digest = cipher.digest(text if kind == Kind.TEXT else f"{kind}\n{text}")
+    _build_matcher(source, text, kind, grammar)  # Refuses a text that it doesn't understand, before that is stored.
+    language = kind if grammar == FIRST_GRAMMAR else f"{kind} {grammar}"
+    digest = cipher.digest(text if kind == Kind.TEXT else f"{language}\n{text}")
     now = timezone.now()
     defaults = {"sealed_text": cipher.close(text.encode(), "search"), "created_at": now, "advanced_at": now}
-    search, _ = LetterSearch.objects.get_or_create(source=source, digest=digest, kind=kind, defaults=defaults)
+    search, _ = LetterSearch.objects.get_or_create(
+        source=source, digest=digest, kind=kind, grammar=grammar, defaults=defaults
+    )
     if search.state != State.DONE or not _include_new_messages(search):
         return search
     deadline = time.monotonic() + FIRST_RUN_S
@@ -96,9 +102,16 @@ def select_matches(search: LetterSearch) -> RawSQL:
     return RawSQL("SELECT unnest(%s::bigint[])", ["{" + ",".join(map(str, search.matches)) + "}"])
 
 
+def has_excluded_nothing(search: LetterSearch, position: int, letters: QuerySet[DeadLetter]) -> bool:
+    """Whether it is certain that the exclusion at this position kept out none of these messages."""
+    keys = search.excluded.get(str(position), [])
+    return search.state == State.DONE and len(keys) < MAX_EXCLUDED and not letters.filter(pk__in=keys).exists()
+
+
 def forget_content(source: DeadLetterSource, keys: Collection[int]) -> None:
     """Let no search find these messages by their content, which was deleted. Call it in that transaction."""
     for search in source.searches.select_for_update().order_by("pk"):
+        _forget_excluded(search, set(keys))
         matched_keys = set(keys).intersection(search.matches)
         if not matched_keys:
             continue
@@ -109,9 +122,17 @@ def forget_content(source: DeadLetterSource, keys: Collection[int]) -> None:
         search.save()
 
 
-def _build_matcher(source: DeadLetterSource, text: str, kind: str) -> ContentMatcher | TermMatcher:
-    matcher_class = ContentMatcher if kind == Kind.TEXT else TermMatcher
-    return matcher_class(text, Mask(source.masked))
+def _forget_excluded(search: LetterSearch, keys: set[int]) -> None:
+    """Zeros take their places, because the length of a list tells whether it is complete."""
+    for position, excluded_keys in search.excluded.items():
+        if not keys.isdisjoint(excluded_keys):
+            search.excluded[position] = [0 if key in keys else key for key in excluded_keys]
+            search.save(update_fields=("excluded",))
+
+
+def _build_matcher(source: DeadLetterSource, text: str, kind: str, grammar: int) -> ContentMatcher | TermMatcher:
+    mask = Mask(source.masked)
+    return ContentMatcher(text, mask) if kind == Kind.TEXT else TermMatcher(text, mask, grammar)
 
 
 def _select_searched(search: LetterSearch) -> QuerySet[DeadLetter]:
@@ -174,16 +195,28 @@ def _advance(key: int) -> LetterSearch | None:
 def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
     cipher = SourceCipher(search.source.sealed_key)
     schemas = SourceSchemas(search.source)
-    matcher = _build_matcher(search.source, cipher.open(search.sealed_text, "search").decode(), search.kind)
+    text = cipher.open(search.sealed_text, "search").decode()
+    matcher = _build_matcher(search.source, text, search.kind, search.grammar)
     stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])
     for letter in letters:
         plain_payload = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
         payload = schemas.decode(plain_payload) if plain_payload else None
         column_text = "\n".join(getattr(letter, name) for name in COLUMNS)
-        is_match = matcher.examine(column_text, payload)
+        if isinstance(matcher, TermMatcher):
+            is_match, positions = matcher.explain(column_text, payload)
+            _record_exclusions(search, letter, positions)
+        else:
+            is_match = matcher.examine(column_text, payload)
         if is_match:
             search.matches.append(letter.pk)
         if is_match is None and (payload or search.kind == Kind.TEXT):
             search.unreadable += 1
         else:
             search.examined += 1
+
+
+def _record_exclusions(search: LetterSearch, letter: DeadLetter, positions: list[int]) -> None:
+    for position in positions:
+        keys = search.excluded.setdefault(str(position), [])
+        if len(keys) < MAX_EXCLUDED:
+            keys.append(letter.pk)

@@ -1,24 +1,19 @@
-"""The language of the console's search: words, "phrases", field=value, field!=value and OR. Pure functions."""
+"""The conditions of the console's search, and how they are written and described. Pure functions."""
 
 import json
 import re
-from dataclasses import dataclass
-
-from registry.design.record.findings import Problem
-from registry.support.errors import Invalid
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
 
 MAX_LENGTH = 1_000
 MAX_TERMS = 30
 ANY = "*"
-FIX = "Write words, field=value or field!=value. Put other text in double quotes."
-
-_QUOTED = r'"(?:[^"\\]|\\.)*"'
-_NAME = r"[\w$@#][\w.:@#$-]*"
-_TERM = re.compile(
-    rf"""(?:(?P<field>{_NAME}|{_QUOTED})\s*(?P<operator>[!<>=~]*[<>=][<>=~]*)\s*|(?P<member>{_QUOTED}):\s*(?=\S))?
-    (?P<value>{_QUOTED}(?=,?(?:\s|$))|'[^']*'(?=\s|$)|\S+),?""",
-    re.VERBOSE,
-)
+ROOT = "$."
+NAME = r"[\w$@#][\w.:@#$-]*"
+QUOTED = r'"(?:[^"\\]|\\.)*"'
+OPERATOR_WORDS = ("and", "or", "not")
+FOREIGN_WORDS = ("in", "is", "no", "but", "except", "exclude", "excluding", "without", "nor", "xor")
+"""Before a condition, these may be meant as operators."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,69 +24,111 @@ class Term:
     """None stands for any value."""
     field: str = ""
     is_negated: bool = False
+    is_pattern: bool = False
+    """Whether a star in the value stands for any text."""
+    may_be_text: bool = False
+    """Whether it was written like db:5432, which is a text in a message without that field."""
+
+    @property
+    def text(self) -> str:
+        """What is looked for anywhere in a message, or ""."""
+        if self.may_be_text:
+            return f"{self.field}:{self.value}"
+        return "" if self.field else self.value or ""
 
     def __str__(self) -> str:
-        value = ANY if self.value is None else _quote(self.value)
-        if not self.field:
-            return value
-        return f"{_quote(self.field)}{'!=' if self.is_negated else '='}{value}"
+        if self.text:
+            sign = "-" if self.is_negated else ""
+            is_doubtful = self.is_negated and not self.text[0].isalpha()
+            return sign + (self.text if self.may_be_text else _quote(self.text, always=is_doubtful))
+        value = self.value if self.is_pattern or self.value is None else _quote(self.value)
+        return f"{_quote(self.field)}{'!=' if self.is_negated else '='}{value or ANY}"
+
+    def negate(self) -> "Term":
+        return replace(self, is_negated=not self.is_negated)
 
     def describe(self) -> str:
         if not self.field:
-            return f"contains “{self.value}”"
+            return f"the text {'does not contain' if self.is_negated else 'contains'} “{self.value}”"
+        field = self.field.removeprefix(ROOT)
         if self.value is None:
-            return f"has {'no' if self.is_negated else 'a'} field {self.field}"
-        return f"has {self.field} {'other than' if self.is_negated else 'equal to'} “{self.value}”"
+            return f"{field} is {'missing' if self.is_negated else 'present'}"
+        verbs, value = ("is", "is not"), self.value
+        if self.is_pattern and ANY not in value[:-1]:
+            verbs, value = ("begins with", "does not begin with"), value[:-1]
+        elif self.is_pattern:
+            verbs = ("fits the pattern", "does not fit the pattern")
+        words = f"{field} {verbs[self.is_negated]} “{value}”"
+        if self.may_be_text:
+            return f"{words} (without that field, {Term(self.text, is_negated=self.is_negated).describe()})"
+        return words
 
 
-Clauses = list[list[Term]]
-"""A message matches if it matches one term of each clause."""
+@dataclass(frozen=True, slots=True)
+class Bracket:
+    members: "tuple[Condition, ...]"
+    needs_all: bool
+
+    def __str__(self) -> str:
+        parts = []
+        for member in self.members:
+            if isinstance(member, Term) and not member.field and not member.is_negated:
+                # After a field, a bare word could be taken for a further value.
+                parts.append(_quote(member.text, always=True))
+            else:
+                parts.append(str(member))
+        return f"({(' ' if self.needs_all else ' OR ').join(parts)})"
+
+    def negate(self) -> "Bracket":
+        return Bracket(tuple(member.negate() for member in self.members), not self.needs_all)
+
+    def describe(self) -> str:
+        parts = [member.describe() if isinstance(member, Term) else f"({member.describe()})" for member in self.members]
+        return (" and " if self.needs_all else " or ").join(parts)
 
 
-def parse(text: str) -> Clauses:
-    """Raises Invalid, with the part that wasn't understood."""
-    matches = list(_TERM.finditer(text))
-    if len(matches) > MAX_TERMS:
-        raise Invalid([Problem("search", f"has more than {MAX_TERMS} terms", "Put a long text in double quotes.")])
-    clauses: Clauses = []
-    conjunction = ""
-    for match in matches:
-        if match[0] in ("AND", "OR") and clauses and not conjunction and match is not matches[-1]:
-            conjunction = match[0]
-            continue
-        if conjunction != "OR":
-            clauses.append([])
-        clauses[-1].append(_parse_term(match))
-        conjunction = ""
-    return clauses
+Condition = Term | Bracket
+Clauses = list[Condition]
+"""A message has to match each of them."""
+
+
+def join(conditions: Iterable[Condition], *, needs_all: bool) -> Condition:
+    members: list[Condition] = []
+    for condition in conditions:
+        if isinstance(condition, Bracket) and condition.needs_all == needs_all:
+            members += condition.members
+        else:
+            members.append(condition)
+    return members[0] if len(members) == 1 else Bracket(tuple(members), needs_all)
+
+
+def list_terms(conditions: Iterable[Condition]) -> Iterator[Term]:
+    for condition in conditions:
+        if isinstance(condition, Term):
+            yield condition
+        else:
+            yield from list_terms(condition.members)
+
+
+def list_exclusions(clauses: Clauses) -> list[Term]:
+    return list(dict.fromkeys(term for term in list_terms(clauses) if term.is_negated))
 
 
 def write(clauses: Clauses) -> str:
-    return " ".join(" OR ".join(map(str, clause)) for clause in clauses)
+    return " ".join(map(str, clauses))
 
 
-def _parse_term(match: re.Match[str]) -> Term:
-    field, value = match["field"] or match["member"] or "", match["value"]
-    is_unfinished = value.count('"') == 1 or (not field and re.fullmatch(rf"{_NAME}!?=|!?=.*|\"\"|''", value))
-    is_unknown = match["operator"] not in (None, "=", "==", "!=") or match[0] in ("AND", "OR", "NOT")
-    if is_unfinished or is_unknown:
-        raise Invalid([Problem("search", f"doesn't understand “{match[0]}”", FIX)])
-    if match["member"]:
-        # A line of JSON, copied from a message's page.
-        value = ANY if value in ("{", "[") else value.removesuffix(",")
-    return Term(None if field and value == ANY else _unquote(value), _unquote(field), match["operator"] == "!=")
-
-
-def _quote(text: str) -> str:
-    if re.fullmatch(_NAME, text) and text not in ("AND", "OR", "NOT"):
-        return text
-    return json.dumps(text, ensure_ascii=not text.isprintable()).replace("  ", r" \u0020")
-
-
-def _unquote(text: str) -> str:
-    if not re.fullmatch(f"{_QUOTED}|'.*'", text):
+def unquote(text: str) -> str:
+    if not re.fullmatch(f"{QUOTED}|'.*'", text):
         return text
     try:
         return str(json.loads(text)).encode(errors="replace").decode()
     except ValueError:
         return text[1:-1]
+
+
+def _quote(text: str, *, always: bool = False) -> str:
+    is_reserved = text.lower() in (*OPERATOR_WORDS, *FOREIGN_WORDS) or ":" in text or ".." in text
+    if re.fullmatch(NAME, text) and not is_reserved and not always:
+        return text
+    return json.dumps(text, ensure_ascii=not text.isprintable()).replace("  ", r" \u0020")

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import Mask
-from registry.dead_letters.content.search_terms import Term
+from registry.dead_letters.content.search_terms import ROOT, Term
 from registry.dead_letters.content.source_schemas import SourceSchemas
-from registry.dead_letters.content.visible_fields import ROOT, VisibleFields
+from registry.dead_letters.content.visible_fields import VisibleFields
 from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.support.sealing import SourceCipher
 
@@ -79,7 +79,7 @@ def _count_field(path: str, name: str, holders: list[VisibleFields], read_count:
     uses = Counter[str]()
     for message in holders:
         texts |= {text.casefold(): text for text in message.values[path]}
-        uses.update(message.spellings[path])
+        uses.update(message.list_spellings(path))
     has_few = len(texts) <= MAX_VALUES and max(uses.values(), default=0) > 1
     least = 1 if has_few else max(2, MIN_SHARE * len(holders))
     listed = [key for key in texts if uses[key] >= least and _is_displayable(texts[key])]

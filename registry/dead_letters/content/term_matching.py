@@ -2,63 +2,100 @@
 
 import re
 from collections.abc import Callable
+from fnmatch import fnmatchcase
 from functools import cache
-from itertools import chain
 
-from registry.dead_letters.content import search_terms
+from registry.dead_letters.content import first_search_grammar, search_parsing, search_terms
 from registry.dead_letters.content.content_matching import ContentMatcher
-from registry.dead_letters.content.masking import Mask
-from registry.dead_letters.content.search_terms import Term
+from registry.dead_letters.content.masking import HIDDEN, Mask
+from registry.dead_letters.content.search_terms import Condition, Term
 from registry.dead_letters.content.visible_fields import VisibleFields
 from registry.dead_letters.decoding import DecodedPayload
 from registry.design.record.findings import Problem
 from registry.support.errors import Invalid
 
+FIRST_GRAMMAR, GRAMMAR = 1, 2
+"""A stored search keeps the grammar with which it was typed."""
+
 
 class TermMatcher:
-    def __init__(self, text: str, mask: Mask) -> None:
+    def __init__(self, text: str, mask: Mask, grammar: int = GRAMMAR) -> None:
         """Raises Invalid."""
-        self.mask = mask
-        self.clauses = search_terms.parse(text)
+        self.mask, self.grammar = mask, grammar
+        clauses = first_search_grammar.parse(text) if grammar == FIRST_GRAMMAR else search_parsing.parse(text)
+        self.condition = search_terms.join(clauses, needs_all=True)
+        self.exclusions = search_terms.list_exclusions(clauses)
         self.text_matchers = {}
-        for term in chain(*self.clauses):
+        for term in search_terms.list_terms(clauses):
             if term.field and mask.covers(term.field):
                 raise Invalid([Problem("search", f"can't use {term.field}, which is masked", "Use another field.")])
-            if not term.field:
-                self.text_matchers[term] = ContentMatcher(term.value or "", mask)
+            self.text_matchers[term] = ContentMatcher(term.text, mask)
 
     def examine(self, column_text: str, payload: DecodedPayload | None) -> bool | None:
         """Return whether the message matches, or None if that depends on something that can't be read."""
-        read_fields = cache(lambda: VisibleFields(payload, self.mask) if payload else None)
-        is_known = True
-        for clause in self.clauses:
-            answers = {self._examine_term(term, column_text, payload, read_fields) for term in clause}
-            if answers == {False}:
-                return False
-            is_known &= True in answers
-        return True if is_known else None
+        return self.explain(column_text, payload)[0]
 
-    def _examine_term(
-        self,
-        term: Term,
-        column_text: str,
-        payload: DecodedPayload | None,
-        read_fields: Callable[[], VisibleFields | None],
+    def explain(self, column_text: str, payload: DecodedPayload | None) -> tuple[bool | None, list[int]]:
+        """Also return the positions of the exclusions that keep the message out, if nothing else does."""
+        read_fields = cache(lambda: VisibleFields(payload, self.mask) if payload else None)
+
+        @cache
+        def answer(term: Term) -> bool | None:
+            is_found = self._find(term, column_text, payload, read_fields() if term.field else None)
+            return None if is_found is None else is_found != term.is_negated
+
+        is_match = _evaluate(self.condition, answer)
+        if is_match is not False or _evaluate(self.condition, lambda term: term.is_negated or answer(term)) is False:
+            return is_match, []
+        return False, [position for position, term in enumerate(self.exclusions) if answer(term) is False]
+
+    def _find(
+        self, term: Term, column_text: str, payload: DecodedPayload | None, fields: VisibleFields | None
     ) -> bool | None:
         if not term.field:
             return self.text_matchers[term].examine(column_text, payload)
-        fields = read_fields()
-        has_value = _has_value(fields, term, column_text) if fields else None
-        return None if has_value is None else has_value != term.is_negated
-
-
-def _has_value(fields: VisibleFields, term: Term, column_text: str) -> bool | None:
-    paths = fields.find_paths(term.field)
-    if not paths:
-        # An error may say status=503.
-        if re.search(rf"\b{re.escape(f'{term.field}={term.value}')}(?!\w)", column_text, re.IGNORECASE):
+        paths = fields.find_paths(term.field) if fields else []
+        if term.may_be_text and not paths and self.text_matchers[term].examine(column_text, payload):
             return True
-        return False if fields.is_body_read else None
-    if term.value is None or any(term.value.casefold() in fields.spellings[path] for path in paths):
+        if fields is None:
+            return None
+        if any(_has_value(term, fields.list_spellings(path)) for path in paths):
+            return True
+        if not paths and _is_in_error(term, column_text):
+            return True
+        if not fields.hidden_paths.isdisjoint(paths) or not (paths or fields.is_body_read):
+            return None
+        if self.grammar == FIRST_GRAMMAR:
+            return False
+        is_hidden_in_error = not paths and _is_in_error(Term(HIDDEN, term.field), column_text)
+        return None if is_hidden_in_error or fields.may_hide(term.field) else False
+
+
+def _evaluate(condition: Condition, answer: Callable[[Term], bool | None]) -> bool | None:
+    if isinstance(condition, Term):
+        return answer(condition)
+    is_known = True
+    for member in condition.members:
+        is_match = _evaluate(member, answer)
+        if is_match is None:
+            is_known = False
+        elif is_match != condition.needs_all:
+            return is_match
+    return condition.needs_all if is_known else None
+
+
+def _has_value(term: Term, spellings: set[str]) -> bool:
+    if term.value is None:
         return True
-    return False if fields.hidden_paths.isdisjoint(paths) else None
+    if not term.is_pattern:
+        return term.value.casefold() in spellings
+    pattern = term.value.casefold().replace("?", "[?]")
+    return any(fnmatchcase(spelling, pattern) for spelling in spellings)
+
+
+def _is_in_error(term: Term, column_text: str) -> bool:
+    """An error may say status=503."""
+    label = rf"\b{re.escape(term.field)}="
+    if term.is_pattern:
+        return _has_value(term, set(re.findall(rf"{label}([^\s,;)]+)", column_text.casefold(), re.IGNORECASE)))
+    return bool(re.search(rf"{label}{re.escape(str(term.value))}(?!\w)", column_text, re.IGNORECASE))

@@ -7,10 +7,13 @@ from typing import Any
 from registry.dead_letters import failure_headers
 from registry.dead_letters.content import conventions, hidden_values, masking
 from registry.dead_letters.content.masking import HIDDEN, Mask
+from registry.dead_letters.content.search_terms import ROOT
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload
 
-ROOT = "$."
 MAX_DEPTH = 100
+MAX_PATH_LENGTH = 200
+"""Of a longer path only the end is kept, because each field below it would repeat it."""
+CUT = "\0"
 
 
 class VisibleFields:
@@ -20,57 +23,84 @@ class VisibleFields:
         self.names: dict[str, str] = {}
         """Each path as the message spells it."""
         self.values: dict[str, list[str]] = {}
-        self.spellings: dict[str, set[str]] = {}
-        """What a search may type for the values, in lower case."""
         self.hidden_paths: set[str] = set()
+        self.closed_paths: set[str] = set()
+        """The objects, lists and documents whose fields are unknown, mostly because they are masked as a whole."""
+        self._other_spellings: dict[str, list[str]] = {}
         self.mask = mask.bind(payload)
-        body = self._parse_body(payload)
+        original = self._parse_body(payload)
+        body = self.mask.apply(original) if mask else original
         self.is_body_read = isinstance(body, dict | list) or not payload.body
         if isinstance(body, dict | list):
-            self._add("", body)
-        self._add("", masking.mask_key(payload, self.mask))
+            self._add("", body, original)
+        if payload.key_json:
+            self._add("", masking.mask_key(payload, self.mask), conventions.parse_fields(payload.key_json))
         self.body_paths = list(self.values)
         headers = self.mask.apply_to_headers(payload.headers) if mask else payload.headers
+        original_headers = dict(payload.headers)
         for name, value in headers:
             if not failure_headers.is_owned(name):
-                self._add(name, value)
+                self._add(name, value, original_headers[name])
         self.own_paths = list(self.values)
         """The paths that the producer wrote, and not a broker or library to describe the failure."""
         for name, value in headers:
             if failure_headers.is_owned(name):
-                self._add(name, value)
+                self._add(name, value, original_headers[name])
 
     def find_paths(self, name: str) -> list[str]:
         return [path for path in self.values if is_named(path, name)]
+
+    def list_spellings(self, path: str) -> set[str]:
+        """Return what a search may type for the values, in lower case."""
+        return {text.casefold() for text in (*self.values[path], *self._other_spellings.get(path, ()))}
+
+    def may_hide(self, name: str) -> bool:
+        """Whether the name may mean a field that can't be seen. The whole path of a visible field doesn't."""
+        path = name.casefold().removeprefix(ROOT)
+        if len(path) >= MAX_PATH_LENGTH:
+            return True
+        if name.startswith(ROOT) or path in self.values or f"data.{path}" in self.values:
+            return any(not parent or path.startswith(f"{parent}.") for parent in self.closed_paths)
+        return bool(self.closed_paths)
 
     def _parse_body(self, payload: DecodedPayload) -> Any:
         if payload.problem:
             return None
         body = conventions.parse_fields(payload.body)
-        if self.mask:
-            return self.mask.apply(body)
-        if body is None and len(payload.body) <= MAX_PARSED_SIZE:
+        if body is None and not self.mask and len(payload.body) <= MAX_PARSED_SIZE:
             # A Redis entry with a binary field is not strict JSON.
             with suppress(ValueError, RecursionError):
                 return json.loads(payload.body)
         return body
 
-    def _add(self, name: str, node: Any, depth: int = 0) -> None:
+    def _add(self, name: str, node: Any, original: Any, depth: int = 0) -> None:
+        """Of the unmasked `original`, only the type is used."""
+        if len(name) > MAX_PATH_LENGTH:
+            name = CUT + name[-MAX_PATH_LENGTH:]
         path = name.casefold()
         if name and path not in self.values:
-            self.names[path], self.values[path], self.spellings[path] = name, [], set()
+            self.names[path], self.values[path] = name, []
+        if depth > MAX_DEPTH or (node == HIDDEN and self._may_have_fields(name, original)):
+            self.closed_paths.add(path)
         if depth > MAX_DEPTH:
             return
-        if depth < masking.MAX_EMBEDDED_DEPTH:
-            node = masking.parse_embedded(node) or node
+        if depth < masking.MAX_EMBEDDED_DEPTH and (embedded := masking.parse_embedded(node)):
+            node, original = embedded, embedded if node == original else masking.parse_embedded(original)
         if node and isinstance(node, dict):
-            for member_name, member in node.items():
-                self._add(f"{name}.{member_name}" if name else member_name, member, depth + 1)
+            originals = original if isinstance(original, dict) else {}
+            for key, member in node.items():
+                self._add(f"{name}.{key}" if name else key, member, originals.get(key, {}), depth + 1)
         elif node and isinstance(node, list):
-            for element in node:
-                self._add(name, element, depth + 1)
+            is_paired = isinstance(original, list) and len(original) == len(node)
+            for index, element in enumerate(node):
+                self._add(name, element, original[index] if is_paired else {}, depth + 1)
         elif name:
             self._add_scalar(path, node)
+
+    def _may_have_fields(self, name: str, original: Any) -> bool:
+        return isinstance(original, dict | list) or self.mask.is_opaque(
+            original, (name,) if name == masking.ENCODED else ()
+        )
 
     def _add_scalar(self, path: str, scalar: Any) -> None:
         texts = list(hidden_values.list_scalars(scalar)) or [masking.format_header_value(scalar)]
@@ -79,7 +109,8 @@ class VisibleFields:
             self.hidden_paths.add(path)
             return
         self.values[path].append(texts[0])
-        self.spellings[path].update(text.casefold() for text in texts)
+        if texts[-1] != texts[0]:
+            self._other_spellings.setdefault(path, []).append(texts[-1])
 
 
 def is_named(path: str, name: str) -> bool:

@@ -24,6 +24,8 @@ class LetterSearch(models.Model):
         ALL_TERMS = "all_terms", "Terms, in all messages"
 
     kind = models.CharField(max_length=10, choices=Kind, default=Kind.TEXT, db_default=Kind.TEXT)
+    grammar = models.PositiveSmallIntegerField(default=1, db_default=1)
+    """The version of the language in which the terms are written."""
     source = models.ForeignKey(DeadLetterSource, on_delete=models.CASCADE, related_name="searches", db_index=False)
     digest = models.CharField(max_length=64)
     sealed_text = models.BinaryField()
@@ -40,6 +42,8 @@ class LetterSearch(models.Model):
     unreadable = models.PositiveBigIntegerField(default=0)
     """Messages without a match whose body is deleted, can't be decoded, or is hidden as a whole."""
     matches = ArrayField(models.BigIntegerField(), default=list)
+    excluded = models.JSONField(default=dict, db_default={})
+    """The first messages that each exclusion kept out, by the exclusion's position."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("source", "digest"), name="search_once_per_text"),)

@@ -8,8 +8,8 @@ import pytest
 from django.urls import reverse
 
 from console.dead_letters import redrive_progress
-from registry.dead_letters.content import content_search, search_terms, shared_values
-from registry.dead_letters.content.search_terms import Term
+from registry.dead_letters.content import content_search, search_parsing, search_terms, shared_values
+from registry.dead_letters.content.search_terms import Bracket, Term
 from registry.models import Event, RedriveJob
 from registry.support import sealing
 from tests import letters
@@ -89,11 +89,11 @@ def test_each_written_term_is_read_as_itself():
     pieces = [*"a1 =!<*\"'\\,:.$é\n\0{", "OR", "  "]
     for _ in range(2_000):
         field, value = ("".join(randomness.choices(pieces, k=randomness.randint(1, 4))) for _ in range(2))
-        clauses = [[Term(value, field)], [Term(value), Term(None, field, is_negated=True)]]
-        assert search_terms.parse(search_terms.write(clauses)) == clauses
+        clauses = [Term(value, field), Bracket((Term(None, field, is_negated=True), Term(value)), needs_all=False)]
+        assert search_parsing.parse(search_terms.write(clauses)) == clauses
 
 
-@pytest.mark.parametrize("search", ["total>5", "tenant=", '"open', "a OR", "NOT a", "email!=x", "a " * 31, "a" * 1_001])
+@pytest.mark.parametrize("search", ["total>5", "tenant=", '"open', "a OR", "(a", "email!=x", "a " * 31, "a" * 1_001])
 def test_a_search_that_is_not_understood_offers_no_action(queue, search):
     queue.configure(masked=["email"])
     queue.fail({"body": '{"a": 1}'})
@@ -105,9 +105,9 @@ def test_a_search_that_is_not_understood_offers_no_action(queue, search):
 def test_an_empty_answer_says_how_the_search_was_read(queue):
     queue.fail({"body": '{"no": "SO-1"}'}, {"body": '{"no": "SO-2"}'})
     page = queue.open(search="SO-1 SO-2")
-    assert "None contains “SO-1” and also contains “SO-2”" in text(page)
+    assert "the text contains “SO-1” and the text contains “SO-2”" in text(page)
     assert read_count(queue.open(select(page, ".empty a")[0]["href"])) == 2
-    assert "has the field nr" in text(queue.open(search="nr!=SO-1"))
+    assert "nr!=SO-1 excluded nothing" in text(queue.open(search="nr!=SO-1"))
     assert "can't be combined" in text(queue.open(search="SO-1", body="SO-2"))
 
 

@@ -1,0 +1,57 @@
+"""The page and the dialogs say how a search was understood, and stored searches keep their meaning."""
+
+import json
+
+import pytest
+from django.urls import reverse
+
+from registry.dead_letters.content import content_search
+from registry.models import LetterSearch, RedriveJob
+from tests.console.browsing import text
+from tests.console.dead_letters.queues import queue as queue
+from tests.console.dead_letters.queues import read_count
+
+
+def fail(queue, *orders):
+    return queue.fail(*({"body": json.dumps(order)} for order in orders))
+
+
+@pytest.mark.parametrize("page_name", ["source", "redrive-new", "letters-all"])
+def test_each_page_says_what_was_understood_and_what_excluded_nothing(queue, page_name):
+    queue.allow()
+    fail(queue, {"tenant": "iberia", "v": 3}, {"tenant": "baltic", "v": 2}, {"tenant": "nordic", "v": 3})
+    page = text(queue.browser.get(reverse(page_name, args=[queue.key]), {"search": "tenant!=nord*,baltic, v=3"}))
+    assert "tenant does not begin with “nord” and tenant is not “baltic” and v is “3”" in page
+    assert "tenant!=baltic excluded nothing" in page and page.count("excluded nothing") == 1
+
+
+def test_an_exclusion_is_judged_among_the_listed_messages(queue):
+    nordic = fail(queue, {"tenant": "baltic"}, {"tenant": "nordic"})
+    assert "excluded nothing" not in text(queue.open(search="-nordic", state="all"))
+    assert "excluded nothing" in text(queue.open(search="-nordic", state="set_aside"))
+    assert text(queue.open(search="tenant!=nordic OR tenant!=baltic")).count("excluded nothing") == 2
+    assert "“not” is read as a word" in text(queue.open(search="not nordic"))
+    queue.discard(letters=nordic.pk)
+    assert "excluded nothing" in text(queue.open(search="-nordic", state="all"))
+
+
+@pytest.mark.parametrize("search", ["city={}", "city!={}", "-city:{}", "city!={}*", "-{}", "note!={}", "{}=*"])
+def test_a_right_guess_at_a_masked_value_looks_like_a_wrong_one(queue, search):
+    queue.configure(masked=["customer"])
+    fail(queue, *[{"customer": {"city": "Malmo", "Malmo": 1}, "note": "Malmo", "shop": {"city": "Delft"}}] * 2)
+    right, wrong = (text(queue.open(search=search.format(city))).replace(city, "") for city in ("Malmo", "Paris"))
+    assert right == wrong
+
+
+def test_a_stored_redrive_and_its_search_keep_their_grammar(queue):
+    queue.allow()
+    fail(queue, {"total": "1,5"}, {"total": "1"})
+    search = "total=1,5 OR total=7"
+    queue.press(queue.open_dialog(search=search), "retry", act="send")
+    job = RedriveJob.objects.get()
+    del job.selector["grammar"]  # As release 0.8.0 stored it.
+    job.save(update_fields=["selector"])
+    earlier = content_search.find_or_start(queue.source, search, LetterSearch.Kind.TERMS)
+    assert earlier.matches == [queue.source.letters.earliest("pk").pk]
+    assert [entry[b"body"] for entry in queue.work()] == [b'{"total": "1,5"}']
+    assert read_count(queue.open(search=search)) == 1
