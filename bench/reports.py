@@ -33,7 +33,7 @@ class Round:
 
     per_second: float
     processor_ms: dict[str, float]
-    """For one report, by process."""
+    """The processor time that one report costs each process."""
     waits_s: list[float]
 
     @property

@@ -47,7 +47,7 @@ class Buttons:
 
     page: View
     actions: Mapping[str, View]
-    """By the name of a button, or by `name=value`."""
+    """What each button does, keyed by its name or by `name=value`."""
 
     def __call__(self, request: PageRequest, **arguments: object) -> HttpResponseBase:
         if request.method != "POST":

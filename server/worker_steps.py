@@ -107,5 +107,5 @@ def _can_remove_process(worker: Any) -> bool:
 
 
 def _update_prefetch(worker: Any, change: int) -> None:
-    """As Celery's command pool_grow does."""
+    """Change how many tasks the worker reserves, in the same way as Celery's command pool_grow."""
     worker.consumer._update_prefetch_count(change)

@@ -1,4 +1,4 @@
-"""One round of a worker's tasks for all destinations, in this process and without pauses."""
+"""Runs a worker's tasks once in the test's own process, so that a test needn't start Celery or wait for it."""
 
 import pytest
 from django.conf import settings

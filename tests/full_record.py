@@ -1,4 +1,7 @@
-"""A record in which every field has a value of its own, found by reflection."""
+"""A record in which every field has a different value, so that a test notices a field that is lost or swapped.
+
+The fields are found by reflection, so new ones are included.
+"""
 
 import json
 from collections.abc import Iterator

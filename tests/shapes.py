@@ -1,4 +1,6 @@
-"""Series in the shapes that pipelines write, after their documents. All values are made up, and model-labelled."""
+"""Metric series as different telemetry pipelines write them, according to their documentation. All values are made up,
+and model-labelled.
+"""
 
 import json
 import time

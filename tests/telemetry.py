@@ -1,4 +1,6 @@
-"""Telemetry for tests: a real Prometheus with a past, a server with canned answers, and readings without any server."""
+"""Telemetry for tests: a real Prometheus filled with past samples, a server with fixed answers, and readings without
+any server.
+"""
 
 import json
 import math

@@ -38,7 +38,7 @@ PATH_HELP = {
     "pacts/{consumer}": "The slug of the consuming system.",
     "{consumer}/{provider}": "The slug of the providing system.",
 }
-"""By the parameter and the segment before it."""
+"""The help text of each path parameter, keyed by its name and the segment before it."""
 
 
 def describe_parameters(method: str, path: str, operation: dict[str, Any]) -> None:

@@ -1,4 +1,4 @@
-"""python -m bench.letters: letters taken in and sent again at each broker, and read where there are a million."""
+"""`python -m bench.letters` times collecting and redriving with each broker, and queries on a million dead letters."""
 
 import argparse
 import os

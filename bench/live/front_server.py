@@ -1,7 +1,7 @@
-"""Runs the front's desk and protocol with generated settings: `… PORT TOKEN [BYTES]`. Each line on stdin is a command.
+"""Runs the front without a database, serving generated settings: `… PORT TOKEN [BYTES]`.
 
-`memory` prints the resident memory in kilobytes. Any other word publishes a release and prints the time at which that
-began, by the monotonic clock that all processes share.
+Each line on stdin is a command. `memory` prints the resident memory in kilobytes. Any other word publishes a release
+and prints the time at which that began, by the monotonic clock that all processes share.
 """
 
 import asyncio

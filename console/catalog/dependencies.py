@@ -40,7 +40,7 @@ class Dependency:
 
 
 def list_dependencies(agreement: Agreement) -> list[Dependency]:
-    """The roles of the parties stand in for what an early draft doesn't describe yet."""
+    """An early draft may have no contracts yet. Its dependencies then follow from the roles of its parties."""
     dependencies = list(_iter_described(agreement))
     described = set()
     for dependency in dependencies:

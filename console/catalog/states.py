@@ -18,7 +18,7 @@ from registry.services.monitoring import outages
 from registry.telemetry.current import Reading
 
 ICONS = {"bad": "error", "warn": "warning", "good": "done", "unknown": "dashed", "planned": "outline"}
-"""By level, the most urgent first."""
+"""The icon of each level, the most urgent first."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ class ScreenView(DocumentView):
 
     @cached_property
     def duration_pictures(self) -> dict[str, Picture]:
-        """By the address of each contract's timeouts."""
+        """The histogram of each contract's call durations, keyed by the address of its timeouts."""
         return {}
 
     def build_link(self, page: str, *arguments: str) -> str:

@@ -30,7 +30,7 @@ class Row:
     label: str = ""
     margin: str = ""
     offset: int = 0
-    """Where its dot stands. The deadline is at 0."""
+    """The position of the delivery's dot on the chart. The deadline is at 0."""
 
 
 @dataclass(frozen=True, slots=True)

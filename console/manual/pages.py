@@ -30,7 +30,7 @@ class Page:
     title: str
     html: SafeString
     headings: list[Heading]
-    """Those of the second level."""
+    """The page's second-level headings."""
 
 
 @functools.cache

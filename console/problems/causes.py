@@ -14,7 +14,7 @@ from registry.models import SurveyFinding, System
 from registry.support.shortening import shorten
 
 MAX_CAUSES = 4
-"""Of the reader's teams, and again of the others."""
+"""The limit applies once to the reader's teams, and once to all other teams."""
 ABOUT_SYSTEMS = {
     "chain-retries": "Retries multiply on the way to {}",
     "chain-budget": "Callers time out before {} can answer",

@@ -66,7 +66,7 @@ def _list_returned_rounds(earlier_rounds: list[Review], person_id: int) -> list[
 def _list_other_address_changes(
     view: DocumentView, review: Review, rounds: list[Review], compared_round: Review | None
 ) -> list[tuple[str, change_list.ListedChange]]:
-    """Another address for calls stands on top, whichever two texts the link compares."""
+    """A changed address for calls is always listed first, whichever two versions are compared."""
     base = review.revision.based_on
     if rounds[0] != review:
         label, other = f"In round {rounds[0].round}", DocumentView(rounds[0].record, review.record)

@@ -54,7 +54,7 @@ class IdKind(StrEnum):
     """How a message is recognized when it is read again."""
 
     OFFSET = "offset"
-    """By its position in a log: exact."""
+    """The message is found by its position in a log, which is exact."""
     MESSAGE_ID = "message_id"
     """By the ID its producer assigned: as reliable as the producer."""
     WEAK = "weak"

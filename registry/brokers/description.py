@@ -111,7 +111,7 @@ class Description:
     log_kinds: tuple[str, ...] = ()
     """The kinds of places that are copied, whatever `reading_mode` says."""
     counting_notes: Mapping[str, str] = field(default_factory=dict)
-    """By kind of place; "" is for all others."""
+    """The note for each kind of place. The key "" has the note for all other kinds."""
     consume_risk: str = ""
     """The side effects of taking messages from a queue, displayed to the user who agrees to it."""
     consume_notes: Mapping[str, str] = field(default_factory=dict)

@@ -401,7 +401,7 @@ def _check_range(validator: Validator, path: str, value: int, minimum: int, maxi
 
 
 def lock_source(source: DeadLetterSource) -> DeadLetterSource:
-    """Return the source, locked after its owner."""
+    """Lock the source's owner and then the source. Keeping to this order avoids deadlocks."""
     locks.lock_owner(source)
     rows = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",)).select_related("broker__environment")
     locked_source = rows.get(pk=source.pk)

@@ -9,7 +9,7 @@ from typing import Any
 from .reports import MAX_MESSAGE_COUNTS, MessageCounts
 
 CountsByReader = Mapping[tuple[str, str], MessageCounts]
-"""By topic and consumer group."""
+"""Message counts, keyed by topic and consumer group."""
 StoredTotals = Sequence[Sequence[Any]]
 """Each has the topic, the group and the counts."""
 

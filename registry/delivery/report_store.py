@@ -259,7 +259,7 @@ def _find_places(cursor: Any, reports: Sequence[Report]) -> Places:
 
 
 def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now: datetime) -> list[int]:
-    """Return the ID of each report's instance. Locks are taken in a fixed order."""
+    """Return the ID of each report's instance. Rows are locked in a fixed order, so that two batches can't deadlock."""
     keys = [(*places[report.system, report.environment, ""][:2], report.instance) for report in reports]
     rows = [
         {

@@ -32,7 +32,7 @@ _SAVE = """
 def divide_limits(
     cursor: Any, claims: Mapping[LimitKey, Mapping[str, Claim]], now: datetime, max_interval_s: int
 ) -> dict[LimitKey, dict[str, Share]]:
-    """Return what each instance may use. Ledgers are always locked in the same order."""
+    """Return what each instance may use. Ledgers are locked in a fixed order, so that two batches can't deadlock."""
     if not claims:
         return {}
     key_columns = map(list, zip(*sorted(claims), strict=True))

@@ -8,7 +8,7 @@ from urllib.parse import unquote
 
 MAX_SIZE = 10_000_000
 MAX_TOTAL_SIZE = 50_000_000
-"""Of all attachments of one record, in bytes."""
+"""The limit for all attachments of one record together, in bytes."""
 MAX_PIXELS = 40_000_000
 SVG = "image/svg+xml"
 DOWNLOAD = "application/octet-stream"

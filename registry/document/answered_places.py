@@ -1,4 +1,4 @@
-"""A place with the answer that may stand in it, such as "not known"."""
+"""A place in a record, with the answer that it may have instead of a value, such as "not known"."""
 
 from collections.abc import Mapping
 from functools import cached_property
@@ -19,7 +19,7 @@ class AnsweredNode(RecordNode):
 
     @cached_property
     def answer(self) -> Answer | None:
-        """What stands in place of this value or block."""
+        """The answer, such as "not known", that was given instead of this value or block."""
         if not self.answers_by_pointer or self.pointer not in self.answers_by_pointer:
             return None
         if documents.dump(self.stored) not in (None, {}, []):

@@ -94,7 +94,9 @@ class DocumentView:
 
     @property
     def lists_answers(self) -> bool:
-        """Answers stand in their blanks. They are listed in a comparison, and where one has no blank."""
+        """Whether answers get a list of their own. Usually each is shown in its blank, but a comparison lists them, and
+        so does a record with an answer that has no blank.
+        """
         if self.before is not None or "answers" in self.addresses_with_remarks:
             return True
         if self.form and self.form.node.pattern == "answers":
@@ -161,7 +163,7 @@ class DocumentView:
 
     @cached_property
     def offers(self) -> dict[str, BlockOffer]:
-        """By the address of the block."""
+        """What can be inserted into each block, keyed by the block's address."""
         return {}
 
     @cached_property
@@ -195,7 +197,7 @@ class DocumentView:
 
     @cached_property
     def environments_behind(self) -> dict[str, list[Environment]]:
-        """By the older version that they serve."""
+        """The environments that still serve an older version, grouped by that version."""
         return {}
 
     @cached_property

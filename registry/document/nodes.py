@@ -19,7 +19,7 @@ class Node(AnsweredNode):
 
     BLOCKS: ClassVar[Mapping[str, "Block"]]
     OUTER_PATTERNS: ClassVar[set[str]]
-    """Of the places that have blocks inside them."""
+    """The address patterns of the places that have blocks inside them."""
 
     typed: str | None = None
     """In a form: the text as it was typed. `stored` is then the last value that could be read."""
@@ -173,7 +173,7 @@ class Block:
     is_row: bool = False
     """Whether its heading is the label of a row, with the sentences beside it."""
     is_essential: bool = False
-    """No answer can stand in its place."""
+    """Whether a real value is required, so that "not known" isn't accepted."""
     folds_in_long_list: bool = False
     takes_paragraph: bool = True
     takes_files: bool = False

@@ -88,7 +88,7 @@ class Declaration:
 
     @cached_property
     def answers(self) -> dict[str, str]:
-        """What stands in place of the row's empty values, by column."""
+        """The answers, such as "not known", that were given for the row's empty columns."""
         answers = parse_answers(vars(self.row)["stored_answers"])
         deduplication = describe_answers(answers, "deduplication", Deduplication)
         texts = describe_answers(answers, f"topics{format_key_step(self.row.name)}", Topic)

@@ -1,7 +1,10 @@
-"""Locks rows in a fixed order, to avoid deadlocks: integration, version, review, users by ID, release counters by
-environment, audit log.
+"""Locks rows, so that what a service has checked is still true when it writes.
 
-Every change to an integration locks its row first.
+Every change to an integration locks its row first. Of two changes at the same time, the second waits and then sees the
+first. Use the rows that these functions return, because rows read before the lock may be out of date.
+
+Two transactions that lock in opposite orders deadlock. So always keep this order: integration, version, review, users
+by ID, release counters by environment, audit log.
 """
 
 from collections.abc import Iterable
@@ -45,7 +48,11 @@ def lock_review(key: int) -> tuple[Integration, Revision, Review]:
 
 
 def lock_people(keys: Iterable[int]) -> dict[int, Person]:
-    """Lock and return these users. Changes to the permission to sign lock the user's row first."""
+    """Lock and return these users.
+
+    Signing and removing the right to sign both take this lock. So a signature is either complete before the removal, or
+    refused after it.
+    """
     people = Person.objects.select_for_update(no_key=True).filter(pk__in=set(keys)).order_by("pk")
     return {person.pk: person for person in people}
 

@@ -69,7 +69,9 @@ def compute_due_time(batch: str | None, now: datetime) -> datetime:
 
 
 def gather(message: OutboxMessage) -> bool:
-    """Move the other mails of its batch into this locked one. Return False if it was put off, as the burst goes on."""
+    """Merge the other mails of the batch into this one, which the caller has locked. Return False if the mail was
+    postponed because more are still arriving.
+    """
     batch = message.payload.get("batch")
     if batch is None or message.attempts:
         return True

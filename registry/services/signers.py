@@ -23,7 +23,7 @@ from registry.models import (
 )
 
 Lead = tuple[Person, str]
-"""With the slug of a team that they sign for."""
+"""A lead, with the slug of a team that they sign for."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,7 +27,7 @@ class CountedCalls:
     """If only the team of a system and internal readers may see these calls: that system."""
     is_telemetry: bool = False
     period_s: float
-    """From the first call until now."""
+    """The seconds from the first call until now."""
     first_s: float = 0
     last_s: float = 0
     calls: int

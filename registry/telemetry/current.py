@@ -159,7 +159,7 @@ class Reading:
 
     @property
     def label(self) -> str:
-        """For badges and diagrams."""
+        """A short text for badges and diagrams."""
         if self.doubt == Doubt.LOST:
             return "Not reached"
         if self.is_refused:

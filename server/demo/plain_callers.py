@@ -9,7 +9,7 @@ from prometheus_client import CollectorRegistry, Histogram
 from registry.demo.services import PlainCalls
 
 BUCKETS_S = (0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10)
-"""Those that OpenTelemetry's conventions advise."""
+"""The histogram buckets that OpenTelemetry's conventions advise."""
 METRICS = CollectorRegistry()
 DURATIONS = Histogram(
     "http_client_request_duration_seconds",

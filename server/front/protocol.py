@@ -1,4 +1,8 @@
-"""The protocol of one connection. Answers requests for live settings directly, and leaves all others to uvicorn."""
+"""The protocol of one connection. Answers requests for live settings directly, and leaves all others to uvicorn.
+
+Creating an ASGI task for each request would cost more than the answer. So the prepared bytes are written as soon as the
+headers are parsed.
+"""
 
 import asyncio
 import functools
@@ -40,7 +44,9 @@ CLOSE = encode_headers({"Connection": "close"})
 
 @dataclass(frozen=True, slots=True)
 class SettingsRequest:
-    """A request for settings that needs more than a lookup."""
+    """A request for settings that can't simply be answered with the current release, such as one that waits for the
+    next.
+    """
 
     path: bytes
     query: list[tuple[str, str]]
@@ -76,7 +82,8 @@ class SettingsProtocol(HttpToolsProtocol):
     state: FrontState
     following: Grant | None = None
     parked: "asyncio.TimerHandle | bool" = False
-    """Whether a response is pending. Later requests on this connection are not answered before it."""
+    """Whether a response is pending. Later requests must wait, because HTTP/1.1 answers in the order of the requests.
+    """
     waits_for: tuple[Scope, bytes, Any] | None = None
     is_pipelined = False
     was_answered = False
@@ -202,7 +209,7 @@ class SettingsProtocol(HttpToolsProtocol):
     # --- answers ------------------------------------------------------------------------------------------------
 
     def _is_free(self) -> bool:
-        """Whether no other response has to be written first."""
+        """Whether a response may be written now. It would corrupt an earlier one that is still being written."""
         return (self.cycle is None or self.cycle.response_complete) and not self.flow.write_paused
 
     def _answer(self) -> bool:
@@ -452,7 +459,9 @@ class SettingsProtocol(HttpToolsProtocol):
         self.transport.close()
 
     def sweep(self) -> None:
-        """Close the connection if it has been idle, or has been sending one request's headers, for too long."""
+        """Close the connection if it is idle or its headers take too long, so that slow clients can't use up all
+        sockets.
+        """
         if self.following is None and not self.parked and (self.cycle is None or self.cycle.response_complete):
             self.idle_sweeps += 1
             if self.idle_sweeps > IDLE_SWEEPS:
@@ -468,5 +477,5 @@ REFUSALS = {
 
 
 def bind_protocol(state: FrontState) -> type[SettingsProtocol]:
-    """Return the protocol class bound to this state."""
+    """Return a protocol class that knows this state, because uvicorn passes it no arguments of ours."""
     return type("FrontProtocol", (SettingsProtocol,), {"state": state})

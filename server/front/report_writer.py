@@ -1,4 +1,7 @@
-"""Gathers the reports that the front has accepted, and stores many in one transaction."""
+"""Gathers the reports that the front has accepted, and stores many in one transaction.
+
+Every instance reports regularly, and a commit for each report would keep the database busy.
+"""
 
 import asyncio
 import logging
@@ -19,7 +22,9 @@ Waiting = tuple[Report, "asyncio.Future[Allotments | None]"]
 
 
 class ReportWriter:
-    """Writes from its own thread over one connection. Its other methods run in the event loop."""
+    """Writes from its own thread, so that a slow database doesn't hold up settings. Other methods run in the event
+    loop.
+    """
 
     def __init__(self, database_url: str, interval_s: int) -> None:
         self.database_url = database_url

@@ -1,4 +1,7 @@
-"""Accepts the ordinary reports of instances. All others, and so every refusal, are left to a web process."""
+"""Accepts the valid, ordinary reports of instances.
+
+All others go to a web process, so that only one piece of code words the refusals.
+"""
 
 from pydantic import ValidationError
 from pydantic_core import to_json

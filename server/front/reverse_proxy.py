@@ -21,7 +21,7 @@ from server.request_log import choose_request_id, log_failure
 log = logging.getLogger(__name__)
 
 PEER = b"x-registry-peer"
-"""The header with the client's address for the web process. A value sent by a client is removed."""
+"""The header that tells the web process the client's address. A client's own value is removed, as it could be false."""
 HOP_BY_HOP = frozenset(
     {
         b"connection",
@@ -175,7 +175,7 @@ class ReverseProxy:
         await send({"type": "http.response.body", "body": extra_body, "more_body": False})
 
     def _check_health(self) -> tuple[int, bytes, bytes]:
-        """Report whether this process can serve settings, whatever the state of other services."""
+        """Report only whether this process can serve settings, so that it isn't restarted when the database is down."""
         state = {"status": "serving" if self.state.snapshot.is_loaded else "empty", "stale": self.state.stale_seconds}
         return 200 if self.state.snapshot.is_loaded else 503, json.dumps(state).encode(), b"application/json"
 
@@ -184,7 +184,11 @@ class ReverseProxy:
 
 
 def _needs_length(scope: HTTPScope, status: int) -> bool:
-    """Without a length, uvicorn sends chunks, which HTTP/1.0 lacks. The console's downloads are too large to hold."""
+    """Whether the response needs a Content-Length. Without one, uvicorn sends chunks, which HTTP/1.0 clients can't
+    read.
+
+    The console's downloads are left out, because they are too large to hold in memory.
+    """
     has_body = scope["method"] != "HEAD" and status != 204
     return scope["http_version"] == "1.0" and has_body and scope["path"].startswith((*API_PATHS, "/metrics"))
 
@@ -194,7 +198,7 @@ def _drop_length(headers: Headers) -> Headers:
 
 
 def _get_target(scope: HTTPScope) -> bytes:
-    """Return the address exactly as it was sent, without decoding."""
+    """Return the address exactly as it was sent, because decoding would turn an encoded slash into a real one."""
     query = scope["query_string"]
     return scope["raw_path"] + (b"?" + query if query else b"")
 

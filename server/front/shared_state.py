@@ -31,7 +31,7 @@ MAX_SPREAD_S = 60.0
 
 
 class FrontState:
-    """The shared state of one process. Only the thread of its event loop uses it."""
+    """The shared state of one process. Only the thread of its event loop uses it, so it needs no locks."""
 
     def __init__(self, *, database_url: str, redis_url: str, folder: Path, writer: ReportWriter | None = None) -> None:
         self.writer = writer
@@ -70,7 +70,9 @@ class FrontState:
             await asyncio.sleep(1)
 
     async def start(self) -> None:
-        """Load the snapshot of the previous process, and update it from the database if that is available."""
+        """Load the snapshot that the previous process saved, so that settings are served even without the database.
+        Then update it if the database answers.
+        """
         if saved := self.feed.load_from_disk():
             self.snapshot.apply(saved)
         self.loop = asyncio.get_running_loop()
@@ -118,7 +120,7 @@ class FrontState:
     # --- changes ------------------------------------------------------------------------------------------------
 
     def _deliver(self, change: Change) -> None:
-        """Pass a change from the feed's thread to the event loop."""
+        """Pass a change from the feed's thread to the event loop, because only the loop may change the state."""
         if self.loop is not None and not self.loop.is_closed():
             self.loop.call_soon_threadsafe(self.apply, change)
 

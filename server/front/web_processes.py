@@ -41,7 +41,9 @@ class WebProcess:
                 await self.leave()
 
     async def leave(self) -> None:
-        """Stop sending requests, and close the connections after the active responses."""
+        """Send this process no more requests. Its connections stay open until their responses end, so that none is cut
+        off.
+        """
         self.is_leaving = True
         if not self.active_responses:
             await self.pool.aclose()
@@ -58,7 +60,7 @@ class WebProcesses:
         self.turn = itertools.count()
 
     async def list_round_robin(self) -> list[WebProcess]:
-        """Return all web processes, starting with a different one for each request."""
+        """Return all web processes. Each request starts with a different one, which spreads the load."""
         paths = list_sockets(self.base)
         # Other requests use the list during every `await`, so it is changed before the first one.
         removed = [self.known.pop(path) for path in self.known.keys() - set(paths)]

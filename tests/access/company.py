@@ -1,4 +1,7 @@
-"""The demo as the team Customer sees it: an own integration and a foreign one, with all that has an address."""
+"""Two integrations of the demo: one that the team Customer may see, and one that it may not.
+
+Each has one of everything that has a URL, so that tests of access can try every route on both.
+"""
 
 import re
 from dataclasses import asdict, dataclass
@@ -81,7 +84,10 @@ PARAMETER = re.compile(r"<(?:(\w+):)?(\w+)>")
 
 @dataclass
 class Side:
-    """Values for the parameters of routes: by the segment before the parameter and its name, or by its name alone."""
+    """Builds the URLs of one integration's pages.
+
+    `values` fills in the parameters of routes. A key is a parameter's name, alone or with the segment before it.
+    """
 
     values: dict[str, object]
 

@@ -1,4 +1,4 @@
-"""Gives a browser a session."""
+"""Signs a browser in without the form, which is quicker."""
 
 from playwright.sync_api import Page
 

@@ -1,4 +1,4 @@
-"""Processes that are killed at random and immediately replaced, as an orchestrator would."""
+"""Kills processes at random and replaces them at once, as an orchestrator would."""
 
 import multiprocessing
 import os

@@ -1,4 +1,4 @@
-"""`serve` with a PostgreSQL of its own, which can be stopped and started."""
+"""Runs the registry with a PostgreSQL of its own, so that a test can stop the database without disturbing other tests."""
 
 import os
 import signal

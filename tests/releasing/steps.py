@@ -1,4 +1,6 @@
-"""Chooses the next step of a seeded sequence, mostly one that meets something that is under way."""
+"""Chooses the next step of a seeded sequence. It prefers steps that collide with something under way, such as an
+override, because that is where plans go wrong.
+"""
 
 from copy import deepcopy
 

@@ -1,4 +1,4 @@
-"""Records the metrics of real clients, and what each of their calls really came to.
+"""Records the metrics of real clients, and the true outcome of each call.
 
 A recorded second stands for 15, so that three minutes cover many windows of five. Durations of calls stay as they are.
 `python -m tests.traffic.recording` replaces the stored recording.

@@ -82,7 +82,7 @@ class Answers:
     teams: Mapping[str, str] = field(default_factory=dict)
     """The slugs of new systems, each with that of the chosen team."""
     environments: Mapping[str, str] = field(default_factory=dict)
-    """By the key of a base URL."""
+    """The environment chosen for each base URL."""
     removed: Collection[str] = ()
     """The pointers of the items to remove, which an earlier file had."""
 

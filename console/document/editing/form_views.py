@@ -23,7 +23,7 @@ class CommandForm(ActionForm):
     text = TextListField()
     """A typed text and a button's value become two lines."""
     chapter = TextField()
-    """Of a new note."""
+    """The chapter to which a new note is added."""
 
 
 def _load_view(request: PageRequest, slug: str) -> VersionView:

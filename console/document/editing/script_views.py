@@ -23,7 +23,7 @@ class Batch(BaseModel):
 
 @require_POST
 def receive_edits(request: PageRequest, slug: str) -> HttpResponse:
-    """Apply the edits in their order. Answer with their outcomes, and with what the page no longer shows rightly."""
+    """Apply the edits in their order. Answer with their outcomes, and with new HTML for the parts that have changed."""
     view = page.load_newest(request, slug)
     if not view.may_edit:
         return JsonResponse({"state": "refused", "message": "You may no longer edit this record."}, status=403)

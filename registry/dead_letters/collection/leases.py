@@ -1,4 +1,9 @@
-"""Leases on sources: one worker reads a source at a time, protected by a fence."""
+"""Lets only one worker read a source at a time.
+
+A worker takes a lease, which expires by itself so that a killed worker blocks nobody for long. A worker that only
+stalled may wake up after another has taken over. So each lease gets a higher number, its fence, and a batch is only
+stored while the source still has that number. The newer worker always wins.
+"""
 
 import logging
 from dataclasses import dataclass
@@ -27,14 +32,16 @@ class LostLease(Exception):
 
 @dataclass(slots=True)
 class SourceLease:
-    """A worker's lease on a source, identified by its fence."""
+    """A worker's right to read a source. It ends when the source gets a higher `fence`."""
 
     source: DeadLetterSource
     fence: int
     design: TopicDesign
 
     def lock_source(self) -> DeadLetterSource:
-        """Return the locked source if the lease is still valid. Raises LostLease."""
+        """Lock the source, so that nobody takes it over before this transaction commits. Raises LostLease if someone
+        already has.
+        """
         current = DeadLetterSource.objects.select_for_update(no_key=True).get(pk=self.source.pk)
         if current.fence != self.fence or not current.is_active:
             raise LostLease
@@ -53,7 +60,10 @@ class SourceLease:
 
 @transaction.atomic
 def claim(key: int) -> SourceLease | None:
-    """Take a lease on the source. Return None if another worker has it, or if the source isn't read."""
+    """Take a lease on the source. Return None if another worker has it, or if the source isn't read.
+
+    If two workers try at once, the first to lock the row wins. The other doesn't wait.
+    """
     now = timezone.now()
     readable_sources = (
         DeadLetterSource.objects.active().without_lease(now).exclude(mode=DeadLetterSource.Mode.COUNTS).filter(pk=key)
@@ -73,9 +83,10 @@ def claim(key: int) -> SourceLease | None:
 
 
 def release(lease: SourceLease, error_text: str, *, through: datetime | None, pause: timedelta | None) -> None:
-    """End the lease, optionally with a pause. `through` is the time the reading began, if it reached the end.
+    """End the lease, so that the next reading needn't wait for it to expire.
 
-    Does nothing if the lease was lost.
+    `through` is the time the reading began, if it reached the end. A worker that has lost its lease changes nothing,
+    because the source now belongs to another.
     """
     leased_row = DeadLetterSource.objects.filter(pk=lease.source.pk, fence=lease.fence)
     now = timezone.now()

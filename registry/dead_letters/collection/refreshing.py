@@ -33,9 +33,10 @@ NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
 
 
 def decode_again(sources: QuerySet[DeadLetterSource]) -> None:
-    """Have the messages read again whose fields were unknown, because there are new schemas. Call it in a transaction.
+    """Mark messages with unknown fields to be decoded again, because there are new schemas.
 
-    The lock waits for a batch that is being stored without these schemas.
+    Call it in a transaction. The lock waits for a batch that is being stored without these schemas, which would
+    otherwise be missed.
     """
     keys = list(sources.select_for_update(no_key=True, of=("self",)).order_by("pk").values_list("pk", flat=True))
     DeadLetter.objects.filter(source__in=keys, has_unread_fields=True, is_stale=False).update(is_stale=True)
@@ -43,7 +44,7 @@ def decode_again(sources: QuerySet[DeadLetterSource]) -> None:
 
 
 def compare_origins_again(source: DeadLetterSource) -> None:
-    """Have each message choose among the destinations again. `source` must be locked."""
+    """Mark the messages, so that each one's destination is worked out again. The caller must have locked `source`."""
     source.letters.filter(is_stale=False).update(is_stale=True)
     refresh_batch(source.pk, source.letters.all())
 

@@ -399,7 +399,7 @@ def _check_rate(validator: Validator, max_rate: int, rate: int | None) -> None:
 
 
 def lock_job(job: RedriveJob) -> RedriveJob:
-    """Return the redrive, locked after its source's owner."""
+    """Lock the source's owner and then the redrive. Keeping to this order avoids deadlocks."""
     locks.lock_owner(job.source)
     jobs = RedriveJob.objects.select_for_update(no_key=True, of=("self",))
     locked_job = jobs.select_related("source__broker__environment", "requested_by").get(pk=job.pk)

@@ -1,4 +1,9 @@
-"""Leases on redrives: one worker processes a redrive at a time, protected by a fence."""
+"""Lets only one worker send a redrive at a time, so that no message goes out twice.
+
+A database lock won't do, because each attempt is committed before it is sent. So a worker takes a lease, which expires
+by itself if the worker is killed. A worker that only stalled may wake up after another has taken over. Each lease
+therefore gets a higher number, its fence, and `renew` stops a worker whose number is no longer the redrive's.
+"""
 
 import time
 from dataclasses import dataclass
@@ -10,8 +15,8 @@ from django.utils import timezone
 from registry.models import RedriveJob
 
 MAX_SEND_S = 25
-"""The maximum number of seconds a client takes to learn whether the broker has a message. No sending starts less than
-this before the end of the lease.
+"""The longest that a client takes to learn whether the broker has a message. A worker stops sending this long before
+its lease ends, so that it has the answer before another worker can take over.
 """
 
 
@@ -38,7 +43,7 @@ class RateShare:
 
 @dataclass(slots=True)
 class Lease:
-    """A worker's lease on a redrive. `ends_at` is a time of this process's monotonic clock."""
+    """A worker's right to send a redrive. `ends_at` uses the monotonic clock, so a change of the time can't extend it."""
 
     job: RedriveJob
     fence: int
@@ -66,7 +71,11 @@ def _get_lease_seconds() -> float:
 
 
 def take(job_pk: int) -> Lease | None:
-    """One statement claims the fence that follows the one that was read, so only one worker ever gets that number."""
+    """Take the lease, or return None if another worker has it or the redrive needs none.
+
+    Two workers may read the same fence. The update only matches while the fence is unchanged, so the first worker wins,
+    and no two ever hold the same number.
+    """
     now = timezone.now()
     ends_at = time.monotonic() + _get_lease_seconds()
     available_job = RedriveJob.objects.needing_worker().without_lease(now).filter(pk=job_pk)
@@ -82,7 +91,10 @@ def take(job_pk: int) -> Lease | None:
 
 
 def renew(lease: Lease, *states: str) -> RedriveJob:
-    """Lock the redrive's row and renew the lease. Raises LostLease."""
+    """Extend the lease. Raises LostLease if another worker has taken over, or the redrive is in none of `states`.
+
+    The row stays locked until the caller commits, so a pause or a takeover has to wait for that.
+    """
     ends_at = time.monotonic() + _get_lease_seconds()
     job = RedriveJob.objects.select_for_update(no_key=True).filter(pk=lease.job.pk).first()
     if job is None or job.fence != lease.fence or job.state not in states:

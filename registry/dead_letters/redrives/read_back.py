@@ -37,7 +37,7 @@ class Search:
     roots: set[str]
     """Also identify messages whose attempts were lost with a restore."""
     positions: dict[int, str] = field(default_factory=dict)
-    """By attempt number."""
+    """The position of each sent message, keyed by the number of its attempt."""
     copied_roots: set[str] = field(default_factory=set)
     message_count: int = 0
 

@@ -30,6 +30,10 @@ def expire_attempts(*, at: datetime | None = None) -> int:
 
 @transaction.atomic
 def _expire_chunk(now: datetime, *, before: datetime | None = None, reason: str = NO_RESULT_REASON) -> int:
+    """Mark attempts as uncertain whose worker never recorded a result.
+
+    Locked attempts are skipped, because their result may be being recorded right now.
+    """
     overdue_attempts = RedriveAttempt.objects.filter(
         state=AttemptState.CLAIMED, lease_until__lte=before or now
     ).order_by("pk")

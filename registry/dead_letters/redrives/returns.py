@@ -129,6 +129,7 @@ def correct_delivered(attempts: Iterable[RedriveAttempt], at: datetime) -> None:
 
 
 def _lock_redrives_of(items: QuerySet[RedriveItem]) -> None:
+    """Lock in the order of the IDs, so that two transactions with the same redrives can't deadlock."""
     keys = set(items.values_list("job", flat=True))
     if keys:
         list(RedriveJob.objects.select_for_update(no_key=True).filter(pk__in=keys).order_by("pk"))

@@ -259,7 +259,7 @@ def postpone(lease: Lease, problem: str) -> int:
 
 @transaction.atomic
 def postpone_without_lease(job_pk: int, problem: str) -> None:
-    """Do the same for a redrive whose lease has ended."""
+    """Postpone a redrive that no worker holds any more."""
     for job in RedriveJob.objects.needing_worker().filter(pk=job_pk).select_for_update(no_key=True):
         _back_off(job, problem)
 

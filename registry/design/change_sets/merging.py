@@ -101,7 +101,7 @@ def _parse_fraction(digits: str) -> float:
 
 
 def _is_same(one: Any, other: Any) -> bool:
-    """In Python, true equals 1."""
+    """Compare more strictly than Python does, for which True equals 1."""
     return json.dumps(one, sort_keys=True, default=id) == json.dumps(other, sort_keys=True, default=id)
 
 

@@ -33,7 +33,7 @@ class Use:
     environments: dict[str, str]
     """The names of those that serve the version, by slug."""
     answers: tuple[Answer, ...] = ()
-    """Those of its whole record."""
+    """The answers, such as "not known", of the whole record."""
 
     @property
     def key(self) -> str:

@@ -30,7 +30,7 @@ class Change:
     before: Any = None
     after: Any = None
     spec: Spec | None = None
-    """Of a value. The change of a whole item has none."""
+    """Only set if a single value has changed, and not a whole item."""
     was: str = ""
     """The path with the names of the old record, if they differ."""
     place: int = 0

@@ -61,7 +61,7 @@ NAMES = {
     "tracing.headers": "Tracing headers",
     "tracing.tool": "Tracing tool",
 }
-"""By the end of the field's path."""
+"""Display names, keyed by the end of the field's path."""
 _NAMES_BY_LABEL = {labels.format_path(path): name for path, name in NAMES.items()}
 _LABEL = re.compile(rf"(?:Policy › )?\b({'|'.join(sorted(_NAMES_BY_LABEL, key=len, reverse=True))})\b")
 _LIST_STEP = re.compile(r"\b(Contract|Operation|Response|Frame|Header|Parameter|Error|Event|Topic|Metric)s › ")

@@ -39,7 +39,7 @@ class Catalog:
     house_rules: tuple[house.HouseRule, ...] = field(default=(), hash=False)
     external_systems: frozenset[str] = frozenset()
     custom_fields: tuple[Definition, ...] = field(default=(), hash=False)
-    """Those of integrations."""
+    """The custom fields that integrations have."""
     system_values: Mapping[str, Mapping[str, str]] = field(default_factory=dict, hash=False)
     """The custom values of each system."""
     attachment_sizes: Mapping[str, int] | None = field(default=None, hash=False)

@@ -67,7 +67,7 @@ def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Findin
 
 
 class _Positions:
-    """Where a pointer stands in the document, as numbers that sort."""
+    """Turns pointers into numbers, so that findings can be sorted in the order of the document."""
 
     def __init__(self, record: DesignRecord) -> None:
         self._record = record

@@ -67,7 +67,7 @@ class RecordNode:
 
     parent: Self | None
     identity = ""
-    """Of an item. A removed one has none."""
+    """The ID of a list's item. A removed item has none."""
     identities = Identities()
 
     def __init__(self, spec: Spec, stored: Any, parent: Self | None = None, index: int | None = None) -> None:

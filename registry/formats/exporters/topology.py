@@ -51,9 +51,9 @@ class LiveState:
     breakers: Mapping[str, tuple[int, int]]
     """By contract, the number of instances whose breaker is open, and the number of all that report."""
     dead_letters: Mapping[str, int]
-    """By queue, the number of messages that wait."""
+    """The number of waiting messages in each queue."""
     failures: Mapping[str, str] = field(default_factory=dict)
-    """By contract that is broken now, its figure."""
+    """The figure to show for each contract that is broken now."""
     stopped_retries: Collection[str] = ()
     """The contracts whose retries an override has stopped."""
     paging_doubt: str = ""

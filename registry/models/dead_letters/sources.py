@@ -131,7 +131,7 @@ class DeadLetterSource(models.Model):
     """The total number of messages ever collected, for the consistency check."""
     lease_until = models.DateTimeField(null=True)
     fence = models.PositiveBigIntegerField(default=0)
-    """Increases with each lease. Writes with an older fence are refused."""
+    """The number of the newest lease. A stalled worker has an older number, so its writes are refused."""
     sealed_key = models.BinaryField()
     """The key that encrypts the payloads, itself encrypted with the installation's key."""
     depth = models.PositiveBigIntegerField(null=True)

@@ -124,7 +124,7 @@ class Release(models.Model):
 
     @cached_property
     def retrying_systems(self) -> set[str]:
-        """Those that read a topic with retries."""
+        """The systems that read a topic with retries."""
         if not any("retry" in topic for topic in self.settings.get("topics", {}).values()):
             return set()
         record = self.revision.record

@@ -110,6 +110,7 @@ def _select_due() -> QuerySet[FollowedSource]:
 
 @transaction.atomic
 def _claim(host: str) -> FollowedSource | None:
+    """Take the host's next due source, and set its next time at once, so that no other worker fetches it too."""
     due = _select_due().filter(url__regex=rf"^[^/]*//{re.escape(host)}([/?]|$)")
     source = due.select_for_update(skip_locked=True, of=("self",)).order_by("due_at").first()
     if source is not None:

@@ -20,7 +20,7 @@ class Correction:
     draft: Revision
     document: dict[str, Any]
     sections: list[str]
-    """Those that change."""
+    """The sections of the record that change."""
 
 
 def find_corrections(contents: Landscape, drafts: Mapping[str, Revision], *, by: Person) -> dict[str, Correction]:

@@ -172,6 +172,7 @@ def _lock_for_state_change(integration: Integration, *, by: Person) -> Integrati
 
 
 def _lock_with_request(integration: Integration) -> Integration:
+    """Check under the lock, because someone else may have decided or withdrawn the request meanwhile."""
     locked_integration = locks.lock_integration(integration.pk)
     if locked_integration.retirement_requested_at is None:
         raise Conflict(

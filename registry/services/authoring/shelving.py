@@ -51,6 +51,7 @@ def discard(shelved: ShelvedDraft, *, by: Person) -> None:
 
 
 def lock(shelved: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
+    """Read the draft again under the lock, because a colleague may have taken it up or discarded it meanwhile."""
     permissions.require_writer(by, shelved.revision.integration)
     integration = locks.lock_integration(shelved.revision.integration_id)
     stored = ShelvedDraft.objects.filter(pk=shelved.pk).select_related("revision").first()

@@ -92,7 +92,7 @@ def _build_rows(new_survey: Survey, findings: Iterable[CrossFinding]) -> Iterato
 
 
 def _try_lock() -> bool:
-    """Take a lock until the end of the transaction. Return whether no other worker has it."""
+    """Return False at once if another worker has the lock, because that worker is already doing the same survey."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT pg_try_advisory_xact_lock(%s)", [_LOCK])
         return bool(cursor.fetchone()[0])

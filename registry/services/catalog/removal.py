@@ -133,7 +133,7 @@ def _block_if_valid(plan: DeletionPlan, tokens: QuerySet[Token]) -> None:
 
 
 def _lock(entry: Entry) -> None:
-    """Lock the entry against new references, and read it again."""
+    """Lock the entry, so that nothing starts to use it between the check and the deletion. Then read it again."""
     if not type(entry).objects.select_for_update().filter(pk=entry.pk).exists():
         raise Conflict(f"{entry.name} is deleted already.", "There is nothing left to do.")
     entry.refresh_from_db()

@@ -11,9 +11,9 @@ from registry.models import Person
 
 MAX_NAME_LENGTH = 301
 _START = re.compile(r"(?<![\w@/=+])@(?=\w)")
-"""Not inside an e-mail address or a URL."""
+"""A mention doesn't begin inside an e-mail address or a URL."""
 _END = re.compile(r"(?<=\S)(?!\w|[.@+-]\w)")
-"""Not inside a longer username, such as ann.lee."""
+"""A mention doesn't end inside a longer username, such as ann.lee."""
 
 
 def find_people(comment: str) -> set[Person]:

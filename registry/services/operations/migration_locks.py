@@ -1,7 +1,7 @@
 """Helps a migration that changes several busy tables to get all of its locks.
 
-Such a migration holds one table while it waits for the next, which a request holds that waits for the first. So its
-next attempt starts by locking those tables together, which can be tried many times per second.
+The migration may hold table A and wait for B, while a request holds B and waits for A. The migration then gives up. Its
+next attempt starts by locking both tables together, which is cheap enough to try many times per second.
 """
 
 import re

@@ -105,6 +105,7 @@ def _finish(row: Reorganisation, change: kinds.Change, preview: previews.Preview
 
 
 def _lock_waiting(reorganisation: Reorganisation) -> Reorganisation:
+    """If two people decide at the same time, the first wins, and the second is refused."""
     row = Reorganisation.objects.select_for_update().get(pk=reorganisation.pk)
     if row.state != State.WAITING:
         raise Conflict("This request has been decided already.", "Open the page again to see its state.")

@@ -114,7 +114,11 @@ def find_change_set_id(review: Review) -> int | None:
 
 
 def announce_end(change_set_id: int | None) -> None:
-    """Tell everybody once no review is open any more. The lock makes two last signatures see each other."""
+    """Tell everybody once no review is open any more.
+
+    Without the lock, two last signatures at the same time would each see the other review as open, and nobody would be
+    told.
+    """
     if change_set_id is None:
         return
     change_set = ChangeSet.objects.select_for_update(no_key=True).defer("recipe").get(pk=change_set_id)

@@ -1,4 +1,4 @@
-"""What cases work with, and the decorators that register them."""
+"""Gives each case a scripted registry, a scripted provider and the SDK under test. Its decorators register the cases."""
 
 import time
 from collections.abc import Callable, Iterable

@@ -1,4 +1,4 @@
-"""Each test starts without counted attempts, and leaves none."""
+"""Clears the counters of failed sign-ins around each test, so that one test can't lock out the next."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,7 @@
-"""A registry with a real worker and beat, one bad server of each kind that it calls, and working ones beside them."""
+"""Runs a registry with a real worker, and both a failing and a working server of each kind that it calls.
+
+Tests use it to show that one failing server doesn't hold up the work for the others.
+"""
 
 import itertools
 import os
@@ -73,6 +76,8 @@ def run_world(folder, database_url, worker_options=()):
 
 
 class World:
+    """The servers that the registry calls. A test can make each of those in `bad` fail."""
+
     def __init__(self, stack):
         self.stack = stack
         self.numbers = itertools.count(1)

@@ -1,4 +1,6 @@
-"""python -m tests.faults.redrive: letters are redriven while all involved are killed, and none is lost or doubled."""
+"""`python -m tests.faults.redrive` redrives messages while it kills each process involved, and checks that none is lost
+or duplicated.
+"""
 
 import argparse
 import itertools

@@ -21,6 +21,8 @@ SURPRISE = "SURPRISE in "
 
 
 class Stand:
+    """The servers and processes of one trial. They are its own, because the trial kills them."""
+
     def __init__(self, folder: Path, *, lease_s: int) -> None:
         folder.chmod(0o711)
         self.lease_s = lease_s

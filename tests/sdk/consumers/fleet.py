@@ -86,6 +86,7 @@ class Member:
         ledger.execute("SELECT pg_advisory_unlock(1)")
 
     def obey(self, message, answer):
+        """Do with the message what the SDK answered, as a service's own broker code would."""
         assert answer["action"] != "raised", answer
         if answer["action"] == "retry":
             time.sleep(answer["delay_ms"] / 1_000)

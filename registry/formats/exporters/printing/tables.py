@@ -18,7 +18,7 @@ WIDEST_EM = 40
 BOLD_FACTOR = 1.1
 _PIECE = re.compile(r"(?P<long>\S{25,})|(?P<space>[ \n])|\S+|.")
 _PART_OF_LONG_WORD = re.compile(r"[^._/-]{1,12}[._/-]?|.")
-"""As in document.typ."""
+"""This has to match the pattern in document.typ."""
 
 
 class Column(NamedTuple):

@@ -96,7 +96,7 @@ class Landscape:
     system_names: Names
     team_names: Names
     custom_fields: Mapping[str, Sequence[Definition]] = field(default_factory=dict)
-    """Those of an "integration" and of a "system"."""
+    """The custom fields, under the keys "integration" and "system"."""
     assignments: Assignments = field(default_factory=Assignments)
     environments: Sequence[str] = ()
     guesses_sides: bool = False

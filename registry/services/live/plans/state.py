@@ -54,7 +54,7 @@ class EnvironmentState:
 class State:
     integration: Integration
     environments: Mapping[int, EnvironmentState]
-    """By the key of the environment."""
+    """The state of each environment, by its key."""
     follows_0_4: bool = False
 
     def iter_earlier(self, environment: Environment) -> Iterator[EnvironmentState]:

@@ -41,6 +41,7 @@ def refresh_readings() -> None:
 
 
 def _try_lock() -> bool:
+    """Return False at once if another worker has the lock, because that worker is already comparing."""
     with connection.cursor() as cursor:
         cursor.execute(LOCK)
         return bool(cursor.fetchone()[0])

@@ -12,7 +12,7 @@ from registry.telemetry.readings import MAX_RATE, Classifier, Series, SourceRead
 
 MAX_PAIRS = 20_000
 MAX_LEFT_OUT = 200
-"""For each reason. Further pairs are added up."""
+"""How many left-out pairs are listed for each reason. Further pairs are added up."""
 
 
 def fetch_source(client: Client, source: Source, seconds: float, *, is_past: bool) -> SourceReading:

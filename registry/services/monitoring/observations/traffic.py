@@ -26,7 +26,7 @@ class Traffic:
     provider: str
     unknown_names: list[str]
     pairs: list[ObservedPair] = field(default_factory=list)
-    """Those of all sources."""
+    """The pairs of caller and provider from all sources."""
     sources: list[str] = field(default_factory=list)
     """Those that the calls are counted from, and then one that only adds the latency."""
     exact_sources: list[str] = field(default_factory=list)

@@ -53,7 +53,7 @@ class Evidence:
     files: list[FileHistory] = field(default_factory=list)
     brokers: set[str] = field(default_factory=set)
     topics: dict[tuple[str, str], ObservedTopic] = field(default_factory=dict)
-    """By the slug of the broker, and the name."""
+    """The topics, keyed by the broker's slug and the topic's name."""
     sources: list[DeadLetterSource] = field(default_factory=list)
     consumption: list[Consumption] = field(default_factory=list)
 

@@ -1,4 +1,4 @@
-"""Files to import, and what became of them."""
+"""Files to import, and functions that read the imported records."""
 
 from registry.models import Integration, Revision
 from tests.registry.formats.importers.documents.document_shapes import CONTRACT

@@ -1,4 +1,4 @@
-"""Follows real consumers."""
+"""Helps tests to follow what real consumer programs do."""
 
 import re
 import time

@@ -1,4 +1,4 @@
-"""The brokers that share one contract."""
+"""The kinds of brokers for which the same tests run."""
 
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (

@@ -22,6 +22,8 @@ ORDERS = ["A-1", "A-2", "A-3"]
 
 
 class Scenario:
+    """A real consumer that fails until it is repaired, and a person who redrives its messages in the console."""
+
     def __init__(self, browser, folder):
         self.browser, self.folder, self.log = browser, folder, folder / "consumers.log"
         self.name = worlds.generate_name().replace(".dead", "").replace(".", "-")
@@ -101,7 +103,9 @@ class Scenario:
         return sorted(re.findall(r"A-\d", body)[0] for body in bodies)
 
     def play(self, *, commits_early=False, cause_count=1):
-        """Return the first dialog."""
+        """Redrive three messages while the consumer is broken, and again after its repair. Check what the console says
+        each time, and return the text of the first dialog.
+        """
         assert DeadLetterSource.objects.update(returns_within_seconds=3)
         self.wait_for_failures(3)
         first_dialog = self.retry()

@@ -1,5 +1,6 @@
-"""Access to each broker with its own client instead of the registry's module, to prepare and check queues
-from outside.
+"""Prepares and checks queues with each broker's own client.
+
+The registry's client isn't used, because a bug in it would then be on both sides of the test.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""Moves a redrive on, and lets its time pass."""
+"""Takes a redrive through its steps, and moves its times back so that tests needn't wait."""
 
 import math
 from datetime import timedelta

@@ -1,4 +1,6 @@
-"""Writes a description in other words. It shares no code with the comparison."""
+"""Rewrites an API description without changing its meaning, so the comparison must find no change. It shares no code
+with the comparison.
+"""
 
 import copy
 import json

@@ -1,4 +1,4 @@
-"""Like `meanings`, for gateways."""
+"""Interprets generated files as each gateway would, so that tests can compare the result with the record."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""A fleet whose rollout is watched."""
+"""Instances that report their calls during a rollout."""
 
 from typing import Any
 
