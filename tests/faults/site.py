@@ -1,4 +1,4 @@
-"""Runs the registry with a PostgreSQL of its own, so that a test can stop the database without disturbing other tests."""
+"""Runs the registry with a PostgreSQL of its own, so that a test can stop it without disturbing other tests."""
 
 import os
 import signal

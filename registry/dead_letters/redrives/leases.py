@@ -43,7 +43,7 @@ class RateShare:
 
 @dataclass(slots=True)
 class Lease:
-    """A worker's right to send a redrive. `ends_at` uses the monotonic clock, so a change of the time can't extend it."""
+    """A worker's right to send a redrive. `ends_at` uses the monotonic clock, which never jumps."""
 
     job: RedriveJob
     fence: int

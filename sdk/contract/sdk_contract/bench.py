@@ -1,4 +1,4 @@
-"""Gives each case a scripted registry, a scripted provider and the SDK under test. Its decorators register the cases."""
+"""Gives each case a scripted registry, a scripted provider and the SDK under test. Also registers the cases."""
 
 import time
 from collections.abc import Callable, Iterable
