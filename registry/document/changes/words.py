@@ -8,7 +8,8 @@ from django.utils.safestring import SafeString
 from registry.document.changes.alignment import Budget, Run, align
 from registry.document.changes.html import join_html, wrap_in
 
-_WORDS = re.compile(r"\w+|\s+|[^\w\s]")
+_WORDS = re.compile(r"\w+(?:(?<=\d)[:.,/–-]\d\w*)*|\s+|[^\w\s]")
+"""A time, date, range or number is one word."""
 
 
 def compare(before: str, after: str, budget: Budget) -> list[Run]:

@@ -11,7 +11,7 @@ from django.utils.text import Truncator
 
 from registry.design.diff.wording import list_links
 from registry.document.compared_nodes import ComparedNode, iter_changes
-from registry.document.comparing import marking
+from registry.document.comparing import marking, table_rows
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 
@@ -116,6 +116,8 @@ def _describe(node: Node, view: DocumentView) -> SafeString:
     if node.spec.name == "sha256":
         return escape("another file")
     old, new = marking.format_sides(node, view)
+    if node.spec.language == "markdown" and (rows := table_rows.describe(old, new, view.comparing_budget)):
+        return rows
     is_url = node.spec.name in ("url", "token_endpoint", "location", "address")
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
         return marking.mark_change(node, view)

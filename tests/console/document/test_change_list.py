@@ -93,3 +93,35 @@ def test_a_decision_beside_a_rename_is_not_folded(draft, ann):
         "Event bike.damaged, Topic",
         "Retention of topic cycles",
     ]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("02:00", "00:30"), ("1.5", "5.1"), ("2027-01-02", "2027-02-01"), ("1,000", "1,500"), ("24/7", "24/5")],
+)
+def test_a_value_in_a_sentence_changes_as_a_whole(db, old, new):
+    before, after = (revisions.parse({"overview": {"purpose": f"We have agreed on {text}."}}) for text in (old, new))
+    [change] = list_changes(DocumentView(after, before))
+    assert f"<del>{old}</del><ins>{new}</ins>." in change.difference
+
+
+TABLE = (
+    "The header:\n\n| No | Field | Place | Length |\n|---|---|--:|---|\n| 1 | Date | 24-31 | 8 |\n| 2 | Bank | 32 | 1 |"
+)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "difference"),
+    [
+        ("24-31 | 8", "24-29 | 6", "Date: Place <del>24-31</del> <ins>24-29</ins>, Length <del>8</del> <ins>6</ins>"),
+        ("Bank", "<b>", "<del>2, Bank, 32, 1</del> <ins>2, &lt;b&gt;, 32, 1</ins>"),
+        ("| 1 | Date | 24-31 | 8 |\n", "", "<del>1, Date, 24-31, 8</del>"),
+        ("| 8 |\n", "| 8 |\n" + "| 3 | Filler | 0 | 0 |\n" * 5, "5 changes to the rows of a table"),
+        ("header", "trailer", "… The <del>header:</del> <ins>trailer:</ins> …"),
+    ],
+)
+def test_a_change_in_a_table_names_its_row(db, old, new, difference):
+    texts = (TABLE, TABLE.replace(old, new))
+    before, after = (revisions.parse({"notes": [{"title": "Layout", "text": text}]}) for text in texts)
+    [change] = list_changes(DocumentView(after, before))
+    assert change.difference == difference
