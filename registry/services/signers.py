@@ -5,7 +5,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from django.db.models import Q, prefetch_related_objects
+from django.contrib.postgres.expressions import ArraySubquery
+from django.db.models import OuterRef, Q, prefetch_related_objects
 from django.utils import timezone
 
 from registry.access import permissions, scoping
@@ -13,7 +14,9 @@ from registry.models import (
     ROLE_SECTIONS,
     SIDES,
     TEAM_ROLES,
+    Contribution,
     Delegation,
+    Integration,
     Membership,
     Person,
     Review,
@@ -60,34 +63,79 @@ class Signers:
         return ", ".join(person.name for person in self.people)
 
 
+@dataclass(frozen=True, slots=True)
+class Candidates:
+    """Everyone who might sign some reviews."""
+
+    members: list[Membership]
+    people: list[Person]
+    """Approvers and authors, with `is_approver`, and the integrations whose change they wrote as `edited_ids`."""
+    visible_ids: dict[Person, set[int]]
+    """The integrations that each external person sees."""
+
+    def may_see(self, person: Person, review: Review) -> bool:
+        return person not in self.visible_ids or review.integration_id in self.visible_ids[person]
+
+    def may_approve(self, person: Person, review: Review) -> bool:
+        return bool(vars(person)["is_approver"]) and review.integration_id not in vars(person)["edited_ids"]
+
+
+def load_candidates(reviews: Collection[Review], *, without_draft: bool = False) -> Candidates:
+    """The number of queries doesn't depend on the number of reviews."""
+    teams = set().union(*map(_list_named_teams, reviews))
+    is_named = Q(team__slug__in=teams) | Q(team__merged_teams__has_any_keys=sorted(teams))
+    memberships = Membership.objects.filter(Q(is_named, is_lead=True) | filter_by_team_role(TEAM_ROLES))
+    memberships = memberships.filter(filter_acting("person"), person__is_machine=False)
+    members = list(memberships.select_related("person", "team"))
+    contributions = Contribution.objects.none()
+    for review in reviews:
+        contributions |= permissions.select_contributions_since_approval(review.integration)
+    if without_draft:
+        contributions = contributions.exclude(revision__in=[review.integration.current_id for review in reviews])
+    edited_ids = ArraySubquery(contributions.filter(person=OuterRef("pk")).values("revision__integration"))
+    is_approver = filter_by_permission("approve_revision") & Q(is_machine=False)
+    is_author = Q(filter_acting(), pk__in=[review.submitted_by_id for review in reviews])
+    accounts = Person.objects.filter(is_approver | is_author).order_by("username")
+    people: list[Person] = list(accounts.annotate(is_approver=is_approver, edited_ids=edited_ids))
+    # External leads see what their teams are asked to sign. Other external people may not.
+    integration_ids = Integration.objects.filter(pk__in=[review.integration_id for review in reviews]).values_list(
+        "pk", flat=True
+    )
+    visible_ids = {}
+    for person in {*people, *(member.person for member in members)}:
+        if person.is_restricted:
+            with scoping.lift_limits():
+                visible_ids[person] = set(integration_ids.filter(pk__in=scoping.select_own_integrations(person)))
+    return Candidates(members, people, visible_ids)
+
+
+def _list_named_teams(review: Review) -> set[str]:
+    teams: set[str] = set()
+    for role in SIDES.keys() & review.minimums.keys():
+        teams.update(*review.list_groups(role))
+    return teams
+
+
 def list_signers(review: Review, roles: Iterable[Role], *, without_draft: bool = False) -> list[Signers]:
     """Return who can sign each of these roles, in their order. The review may be an unsaved preview.
 
     `without_draft` is for a change that puts the open draft aside, so that its editors can approve.
     """
-    integration = review.integration
+    return _choose_signers(review, roles, load_candidates([review], without_draft=without_draft))
+
+
+def _choose_signers(review: Review, roles: Iterable[Role], candidates: Candidates) -> list[Signers]:
     author = review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
     groups = review.requirement.get("teams", {})
-    group_teams = [group["teams"] for role_groups in groups.values() for group in role_groups]
-    all_teams = set().union(*teams.values(), *group_teams)
-    is_named = Q(team__slug__in=all_teams) | Q(team__merged_teams__has_any_keys=sorted(all_teams))
-    memberships = Membership.objects.filter(Q(is_named, is_lead=True) | filter_by_team_role(TEAM_ROLES))
-    memberships = memberships.filter(filter_acting("person"), person__is_machine=False).exclude(person=author)
-    members = list(memberships.select_related("person", "team"))
+    members = [member for member in candidates.members if member.person != author]
     leads = []
     for membership in members:
         if membership.is_lead:
             leads += [(membership.person, slug) for slug in membership.team.list_signed_slugs(review.pk)]
-    contributors = permissions.select_contributions_since_approval(integration).values("person")
-    if without_draft:
-        contributors = contributors.exclude(revision=integration.current_id)
-    is_approver = filter_by_permission("approve_revision") & Q(is_machine=False) & ~Q(pk__in=contributors)
-    candidates = Person.objects.filter(is_approver | Q(filter_acting(), pk=author.pk)).order_by("username")
-    # External leads see what their teams are asked to sign. Other external people may not.
-    people = [person for person in candidates if scoping.is_visible(integration, person)]
-    members = [member for member in members if scoping.is_visible(integration, member.person)]
-    approvers = [person for person in people if person != author]
+    people = [person for person in candidates.people if candidates.may_see(person, review)]
+    members = [member for member in members if candidates.may_see(member.person, review)]
+    approvers = [person for person in people if person != author and candidates.may_approve(person, review)]
     by_role = {
         Role.AUTHOR: _build_signers(Role.AUTHOR, [author] if author in people else [], "The author has lost access."),
         **{role: _build_side_signers(role, teams[role], groups.get(role, ()), leads) for role in teams},
@@ -147,13 +195,13 @@ def _build_signers(role: Role, people: Iterable[Person], gap: str) -> Signers:
     return Signers(role, unique_people, "" if unique_people else gap)
 
 
-def list_awaited_signers(open_review: Review) -> list[tuple[Role, list[Person]]]:
+def list_awaited_signers(open_review: Review, candidates: Candidates | None = None) -> list[tuple[Role, list[Person]]]:
     """Return the roles that still lack a signature, each with the people who can give it."""
     prefetch_related_objects([open_review], "sign_offs")
     signed_counts = Counter(sign_off.role for sign_off in open_review.sign_offs.all() if sign_off.voided_at is None)
     signer_ids = get_signed_ids(open_review)
     return [
         (signers.role, [person for person in signers.people if person.pk not in signer_ids])
-        for signers in list_signers(open_review, open_review.minimums)
+        for signers in _choose_signers(open_review, open_review.minimums, candidates or load_candidates([open_review]))
         if signed_counts[signers.role] < open_review.minimums[signers.role]
     ]
