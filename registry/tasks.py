@@ -17,6 +17,7 @@ from registry.dead_letters.collection import collecting, refreshing, schema_fetc
 from registry.dead_letters.connecting import connections, consumer_lag, depths, topic_settings
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
+from registry.inbox import announcing as inbox_announcing
 from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import (
@@ -230,6 +231,8 @@ recheck = define(
 remind = define("remind", reminders.remind, review_dates.announce, lifecycle.remind_of_ends)
 announce_token_expiries = define("announce_token_expiries", token_expiry.announce)
 announce_disruptions = define("announce_disruptions", announcing.announce)
+# The first two steps have fuller notices for some tasks, which would otherwise follow as duplicates.
+announce_tasks = define("announce_tasks", announcing.announce, review_dates.announce, inbox_announcing.announce)
 survey = define("survey", surveys.run)
 take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
 check_promises = define("check_promises", summaries.refresh)

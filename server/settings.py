@@ -370,6 +370,7 @@ CELERY_BEAT_SCHEDULE = {
     "prune deliveries": schedule_every(60.0 * 60, "prune_deliveries"),
     "go on with redrives": schedule_every(5.0, "drive_redrives"),
     "tell owners what breaks and recovers": schedule_every(30.0, "announce_disruptions"),
+    "tell people of new tasks": schedule_every(60.0, "announce_tasks"),
     "remind of reviews": schedule_every(60.0 * 5, "remind"),
     "announce tokens that expire soon": schedule_every(60.0 * 10, "announce_token_expiries"),
     "prune the outbox": schedule_every(60.0 * 60, "prune_outbox"),

@@ -7,6 +7,7 @@ from django.urls import reverse
 
 from console.notifications import notices
 from registry.design.quantities.plurals import format_count
+from registry.inbox import task_mails
 from registry.inbox.action_rows import NEWS, ActionRow, get_page
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.inbox.upkeep_tasks import select_stuck_reviews
@@ -21,6 +22,8 @@ REQUEST_KINDS = (
     "revision.review_due",
     "reorganisation.requested",
     "redrive.needs_person",
+    "redrive.needs_approval",
+    task_mails.KIND_PREFIX,
 )
 """Notices that only announce a task. They are no news, also after it is done."""
 STEP_KINDS = (
@@ -31,6 +34,7 @@ STEP_KINDS = (
     "review.escalated",
     "review.stuck",
     "redrive.unattended",
+    "redrive.approved",
     "revision.approved",
     "integration.retirement_requested",
 )
@@ -45,7 +49,7 @@ def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages
         page = get_page(notice.url)
         is_outdated = notice.kind in STEP_KINDS and page in covered_pages
         is_old = notice.read_at is not None and len(rows) >= MAX_RECENT
-        if notice.kind in REQUEST_KINDS or is_outdated or is_old:
+        if notice.kind.startswith(REQUEST_KINDS) or is_outdated or is_old:
             continue
         rows.append(notices.describe(notice))
         covered_pages.add(page)

@@ -2,7 +2,8 @@
 
 from dataclasses import dataclass
 
-from registry.models import Description, Person, Review, Visit
+from registry.models import Person, Review, Visit
+from registry.services.notifications.round_changes import list_changed_descriptions
 
 OWN_ROUND = "seen"
 """In place of a round's number: the round that the user knows."""
@@ -40,18 +41,12 @@ def choose_earlier_round(
     if earlier is None:
         return None
     has_decided = own_actions.get(earlier) in ("signed", "returned")
-    descriptions = Description.objects.filter(
-        integration=review.integration_id,
-        revision__number__range=(earlier.revision.number, review.revision.number),
-        saved_at__gt=earlier.submitted_at,
-        saved_at__lte=review.submitted_at,
-    )
     return EarlierRound(
         earlier,
         own_actions.get(earlier, ""),
         is_requested=since == OWN_ROUND or since in earlier_rounds or (has_decided and not since),
         has_other_text=earlier.document != review.document,
-        changed_descriptions=sorted(set(descriptions.values_list("name", flat=True))),
+        changed_descriptions=list_changed_descriptions(earlier, review),
     )
 
 

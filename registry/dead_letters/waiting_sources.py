@@ -13,6 +13,10 @@ MAX_COUNT = 1_000
 
 
 def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
+    return list(select_longest_waiting(by)[:limit])
+
+
+def select_longest_waiting(by: Person) -> Any:
     """Return sources with the number of `opened` messages and the time `since` the oldest waits, the user's own teams
     (`is_mine`) first.
 
@@ -22,8 +26,6 @@ def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
     oldest_first = DeadLetterSource.objects.filter(open_since__isnull=False).order_by("open_since", "pk")
     # Evaluated separately: in a join, PostgreSQL might read all sources before it applies the limit.
     keys = shorten(oldest_first.values_list("pk", flat=True), MAX_SOURCES, "sources of dead letters")
-    if not keys:
-        return []
     teams = Membership.objects.filter(person=by).values("team__slug")
     is_of_team = Exists(teams.filter(team=OuterRef("team")))
     parties = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
@@ -37,4 +39,4 @@ def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
     sources = sources.only(
         "place", "integration__name", "integration__slug", "team__name", "team__slug", "broker__environment__name"
     )
-    return list(sources.order_by("-is_mine", "since", "pk")[:limit])
+    return sources.order_by("-is_mine", "since", "pk")

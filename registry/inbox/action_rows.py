@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from datetime import datetime
+from enum import StrEnum, auto
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -9,6 +10,28 @@ from registry.support.page_paths import build_path, find_integration_slug
 
 NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
 """Levels of urgency, the most urgent first."""
+
+
+class TaskKind(StrEnum):
+    """Each has its e-mail in `task_mails`."""
+
+    OUTAGE = auto()
+    DEAD_LETTERS = auto()
+    SET_DESTINATION = auto()
+    SIGN = auto()
+    SIGN_CHANGE_SET = auto()
+    SUBMIT_CHANGE_SET = auto()
+    APPROVE_REDRIVE = auto()
+    DECIDE_REDRIVE = auto()
+    REVIEW_OVERRIDE = auto()
+    RETIRE = auto()
+    CONFIRM = auto()
+    PROMOTE = auto()
+    STUCK_REVIEW = auto()
+    RETURNED_PARTY = auto()
+    REORGANISE = auto()
+    REVISE = auto()
+    REPLY = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +70,19 @@ class ActionRow:
     @property
     def is_late(self) -> bool:
         return self.urgency == LATE
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Task(ActionRow):
+    """A row that waits for a person."""
+
+    kind: TaskKind
+    subject_id: int | str = ""
+    """Tells it from other tasks of its kind, where `url` doesn't."""
+
+    @property
+    def key(self) -> str:
+        return f"{self.kind} {self.subject_id or self.url}"
 
 
 def get_page(url: str) -> str:

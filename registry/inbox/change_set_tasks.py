@@ -6,7 +6,7 @@ from django.db.models import Count, Min, Q
 from django.utils import timezone
 
 from registry.design.quantities.plurals import format_count
-from registry.inbox.action_rows import DUE, LATE, ActionRow
+from registry.inbox.action_rows import DUE, LATE, Task, TaskKind
 from registry.models import ChangeSet, Person, Review
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
@@ -14,7 +14,7 @@ from registry.support.shortening import shorten
 MAX_TASKS = 20
 
 
-def build_tasks(by: Person) -> Iterator[ActionRow]:
+def build_tasks(by: Person) -> Iterator[Task]:
     to_sign = Review.objects.waiting_for(by)
     change_sets = ChangeSet.objects.defer("recipe")
     waiting = change_sets.filter(entries__review__in=to_sign.order_by().values("pk")).annotate(
@@ -29,9 +29,32 @@ def build_tasks(by: Person) -> Iterator[ActionRow]:
         urgency = LATE if change_set.due_at < timezone.now() else DUE
         text = f"{change_set.author.name}: {change_set.reason}"
         url = build_path("change-set", change_set.pk)
-        yield ActionRow(urgency, change_set.due_at, "due", "edit", change_set.title, size, text, url, "Sign")
+        yield Task(
+            urgency,
+            change_set.due_at,
+            "due",
+            "edit",
+            change_set.title,
+            size,
+            text,
+            url,
+            "Sign",
+            kind=TaskKind.SIGN_CHANGE_SET,
+            subject_id=change_set.pk,
+        )
     proposals = change_sets.filter(by.has_any("write_record"), author=by, submitted_at=None).exclude(created_by=by)
     for proposal in shorten(proposals.select_related("created_by"), MAX_TASKS, "tasks"):
         text = f"{proposal.created_by.name} asks you to submit this change set."
         url = build_path("change-set", proposal.pk)
-        yield ActionRow(DUE, proposal.created_at, "prepared", "edit", proposal.title, "", text, url, "Submit")
+        yield Task(
+            DUE,
+            proposal.created_at,
+            "prepared",
+            "edit",
+            proposal.title,
+            "",
+            text,
+            url,
+            "Submit",
+            kind=TaskKind.SUBMIT_CHANGE_SET,
+        )

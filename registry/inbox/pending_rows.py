@@ -9,7 +9,7 @@ from registry.models.accounts.people import select_display_name
 from registry.support.shortening import shorten
 
 MAX_ROWS = 20
-REVIEW_FIELDS = ("version", "due_at", "integration__name", "integration__slug")
+REVIEW_FIELDS = ("pk", "version", "due_at", "integration__name", "integration__slug")
 SIZE_FIELDS = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "dispute", "revision__based_on")
 REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
 VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
@@ -56,6 +56,7 @@ def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
         "state",
         "question",
         "source__place",
+        "source__integration__slug",
         "reason",
         "requested_at",
         *source_fields,

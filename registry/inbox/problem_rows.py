@@ -7,7 +7,7 @@ from django.template.defaultfilters import pluralize
 
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
-from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, ActionRow
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task, TaskKind
 from registry.models import Override, Person
 from registry.services.monitoring.outages import Outage
 from registry.support.page_paths import build_path
@@ -25,12 +25,12 @@ def name_outage(outage: Outage) -> str:
     return f"Some calls to {outage.provider.name} fail"
 
 
-def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
+def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
     for outage in outages:
         figures = [
             f"{caller.consumer.name}: {caller.reading.sentence} {caller.reading.period}." for caller in outage.callers
         ]
-        yield ActionRow(
+        yield Task(
             NOW if outage.is_broken else DUE,
             outage.since,
             "began",
@@ -41,17 +41,19 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[ActionRow]:
             build_path("integration", outage.callers[0].integration.slug, environment=outage.environment.slug),
             "Show",
             system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),
+            kind=TaskKind.OUTAGE,
+            subject_id=f"{outage.environment.pk}/system/{outage.provider.slug}",
         )
 
 
-def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
+def describe_dead_letters(sources: Iterable[Any]) -> Iterator[Task]:
     for source in sources:
         counts = []
         if source.opened or not source.duplicates:
             counts.append(f"{_format_capped(source.opened)} open")
         if source.duplicates:
             counts.append(f"{_format_capped(source.duplicates)} possible duplicate{pluralize(source.duplicates)}")
-        yield ActionRow(
+        yield Task(
             LATE,
             source.since,
             "oldest",
@@ -63,6 +65,7 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
             "Investigate",
             integration_slug=source.integration.slug if source.integration else "",
             team_slug=source.team.slug if source.team else "",
+            kind=TaskKind.DEAD_LETTERS,
         )
 
 
@@ -70,14 +73,14 @@ def _format_capped(count: int) -> str:
     return f"more than {waiting_sources.MAX_COUNT:,}" if count > waiting_sources.MAX_COUNT else f"{count:,}"
 
 
-def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[ActionRow]:
+def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Task]:
     may_review: dict[bool, bool] = {}
     for override in overrides:
         has_ended = override.ended_at is not None
         is_own = vars(override)["is_own"]
         if has_ended and is_own not in may_review:
             may_review[is_own] = permissions.may_review_override(by, override)
-        yield ActionRow(
+        yield Task(
             DISCUSSION if has_ended else DUE,
             override.ended_at or override.expires_at,
             "ended" if has_ended else "ends",
@@ -87,4 +90,5 @@ def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Ac
             f"{override.begun_by.name}: {override.reason}",
             build_path("override", override.integration.slug, override.pk),
             "Review" if has_ended and may_review[is_own] else "Show",
+            kind=TaskKind.REVIEW_OVERRIDE,
         )

@@ -13,13 +13,13 @@ from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.design.record.field_names import name_path
 from registry.inbox import change_set_tasks, problem_rows, upkeep_tasks
-from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, get_page
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, TaskKind, get_page
 from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
 from registry.models import inbox as queries
 from registry.services.monitoring import outages
 from registry.support.page_paths import build_path
-from registry.support.shortening import shorten, widen
+from registry.support.shortening import shorten
 from registry.support.value_text import as_text
 
 MAX_URGENT_SOURCES = 5
@@ -27,14 +27,17 @@ OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name"
 
 
 def load_task_rows(by: Person) -> list[ActionRow]:
+    return merge_rows(load_tasks(by))
+
+
+def load_tasks(by: Person) -> list[Task]:
     granted = permissions.get_permissions(by)
     present = queries.check_presence(by)
     waiting = load_waiting(by, granted, present)
-    tasks = list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
-    return merge_rows(tasks)
+    return list_tasks(by, granted, present, waiting, shorten(queries.select_drafts(by), MAX_ROWS, "drafts"))
 
 
-def merge_rows(tasks: list[ActionRow]) -> list[ActionRow]:
+def merge_rows(tasks: Iterable[ActionRow]) -> list[ActionRow]:
     """Return one row for each page: its most urgent task."""
     rows: dict[str, ActionRow] = {}
     for task in tasks:
@@ -54,16 +57,16 @@ def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
 
 def list_tasks(
     by: Person, granted: frozenset[str], present: Any, waiting: dict[str, list[Any]], drafts: list[Any]
-) -> list[ActionRow]:
-    tasks: list[ActionRow] = []
+) -> list[Task]:
+    tasks: list[Task] = []
     if "audit" in granted:
         return tasks
     if "override_settings" in granted:
         tasks += _build_outage_tasks()
     if present.has_dead_letters:
-        sources = waiting_sources.list_longest_waiting(by, limit=widen(MAX_URGENT_SOURCES) + 1)
+        sources = waiting_sources.select_longest_waiting(by)
         if "redrive_letters" not in granted:
-            sources = [source for source in sources if source.is_mine]
+            sources = sources.filter(is_mine=True)
         tasks += problem_rows.describe_dead_letters(shorten(sources, MAX_URGENT_SOURCES, "tasks"))
     if present.lacks_destinations and not by.is_external:
         tasks += _build_destination_tasks(by)
@@ -85,16 +88,16 @@ def list_tasks(
     return tasks
 
 
-def _build_outage_tasks() -> Iterator[ActionRow]:
+def _build_outage_tasks() -> Iterator[Task]:
     callers = [caller for caller in outages.list_unhealthy_callers() if caller.environment.is_production]
     broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
     return problem_rows.describe_outages(shorten(broken, MAX_ROWS, "tasks"))
 
 
-def _build_destination_tasks(by: Person) -> Iterator[ActionRow]:
+def _build_destination_tasks(by: Person) -> Iterator[Task]:
     sources = DeadLetterSource.objects.awaiting_destination(by).select_related("broker__environment")
     for source in shorten(sources, MAX_ROWS, "tasks"):
-        yield ActionRow(
+        yield Task(
             DUE,
             source.created_at,
             "added",
@@ -104,13 +107,14 @@ def _build_destination_tasks(by: Person) -> Iterator[ActionRow]:
             "Until then, people on call can't redrive its messages.",
             build_path("source-destinations", source.pk),
             "Set",
+            kind=TaskKind.SET_DESTINATION,
         )
 
 
-def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
+def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[Task]:
     now = timezone.now()
     for review in reviews:
-        yield ActionRow(
+        yield Task(
             LATE if review.due_at < now else DUE,
             review.due_at,
             "due",
@@ -121,6 +125,8 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
             build_path("review", review.integration__slug),
             "Sign",
             begins_at_top=True,
+            kind=TaskKind.SIGN,
+            subject_id=review.pk,
         )
 
 
@@ -141,13 +147,15 @@ def _describe_size(review: Any) -> str:
     return size + verdict
 
 
-def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
+def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
     for job in jobs:
         urgency, text, action = DUE, f"{job.requested_by.name}: {job.reason}", "Approve"
+        kind = TaskKind.APPROVE_REDRIVE
         if job.question or job.state == RedriveJob.State.PAUSED:
             question = job.get_question_display() or "It is paused."
             urgency, text, action = LATE, f"{job.source.place}: {question}", "Decide"
-        yield ActionRow(
+            kind = TaskKind.DECIDE_REDRIVE
+        yield Task(
             urgency,
             job.requested_at,
             "requested",
@@ -157,10 +165,13 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
             text,
             build_path("redrive", job.pk),
             action,
+            kind=kind,
+            subject_id=job.pk,
+            integration_slug=job.source.integration.slug if job.source.integration else "",
         )
 
 
-def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRow]:
+def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[Task]:
     ended = Override.objects.to_review().with_own(by).order_by("ended_at")
     if not works_alone:
         ended = ended.filter(Q(is_own=False))
@@ -169,11 +180,11 @@ def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRo
     return (replace(row, urgency=DUE) for row in rows)
 
 
-def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:
+def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Task]:
     for integration in integrations:
         assert integration.retirement_requested_at is not None
         assert integration.retirement_requested_by is not None
-        yield ActionRow(
+        yield Task(
             DUE,
             integration.retirement_requested_at,
             "requested",
@@ -183,10 +194,11 @@ def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Act
             f"{integration.retirement_requested_by.name}: {integration.retirement_reason}",
             build_path("retire", integration.slug),
             "Decide",
+            kind=TaskKind.RETIRE,
         )
 
 
-def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
+def _build_confirmation_tasks(by: Person) -> Iterator[Task]:
     may_confirm = Q(owner=by) | Q(pk__in=permissions.select_editable_integrations(by))
     rows = (
         Integration.objects.awaiting_confirmation(by).filter(may_confirm).values_list("name", "slug", "review_due_on")
@@ -194,7 +206,7 @@ def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
     for name, slug, due_on in shorten(rows, MAX_ROWS, "tasks"):
         assert due_on is not None
         due_at = datetime.combine(due_on, time.max, UTC)
-        yield ActionRow(
+        yield Task(
             LATE if due_at < timezone.now() else DISCUSSION,
             due_at,
             "due",
@@ -204,17 +216,18 @@ def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
             "Is the design still correct? Confirm it, or start a draft.",
             build_path("confirm", slug),
             "Check",
+            kind=TaskKind.CONFIRM,
         )
 
 
-def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[ActionRow]:
+def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[Task]:
     returned = [row.slug for row in integrations if row.last_review == Review.State.CHANGES_REQUESTED]
     editable = set(
         permissions.select_editable_integrations(by).filter(slug__in=returned).values_list("slug", flat=True)
     )
     for integration in integrations:
         if integration.slug in editable:
-            yield ActionRow(
+            yield Task(
                 DUE,
                 integration.updated_at,
                 "saved",
@@ -225,10 +238,11 @@ def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[Actio
                 build_path("review", integration.slug),
                 "Revise",
                 begins_at_top=True,
+                kind=TaskKind.REVISE,
             )
 
 
-def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
+def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[Task]:
     threads = list(threads)
     comments = Comment.objects.with_changes().select_related("by").in_bulk([thread.last for thread in threads])
     for thread in threads:
@@ -238,7 +252,7 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
         text = last.current_text or f"proposes “{as_text(last.proposal)}”"
         if last.is_deleted:
             text = "(deleted)"
-        yield ActionRow(
+        yield Task(
             DISCUSSION,
             last.at,
             "",
@@ -248,4 +262,6 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
             f"{last.by.name}: {text}",
             f"{build_path(page, integration.slug)}#thread-{thread.pk}",
             "Reply",
+            kind=TaskKind.REPLY,
+            subject_id=last.pk,
         )

@@ -6,7 +6,7 @@ from typing import Any
 from django.db.models import OuterRef, QuerySet, Subquery
 
 from registry.access import permissions
-from registry.inbox.action_rows import DUE, LATE, ActionRow
+from registry.inbox.action_rows import DUE, LATE, Task, TaskKind
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.models import (
     ChangeSetEntry,
@@ -23,7 +23,7 @@ from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 
 
-def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[ActionRow]:
+def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[Task]:
     if present.has_promotions and "approve_revision" in granted:
         yield from _build_promotion_tasks()
     if present.has_stuck_reviews and "manage_catalog" in granted:
@@ -37,13 +37,17 @@ def build(by: Person, granted: frozenset[str], present: Any) -> Iterator[ActionR
         system = party.system__name or party.system_slug
         text = f"A rollback brought back {system}, whose team has no rights to this record. Name it as a party again."
         url = build_path("design", party.slug) + "#parties"
-        yield ActionRow(DUE, party.at, "rolled back", "warning", party.name, "", text, url, "Edit")
+        yield Task(
+            DUE, party.at, "rolled back", "warning", party.name, "", text, url, "Edit", kind=TaskKind.RETURNED_PARTY
+        )
     if present.has_reorganisations and permissions.may_decide_reorganisations(by):
         waiting = Reorganisation.objects.filter(state=Reorganisation.State.WAITING).exclude(requested_by=by)
         for row in shorten(waiting.select_related("requested_by"), MAX_ROWS, "tasks"):
             text = f"{row.requested_by.name} would gain the right to read messages."
             url = build_path("reorganisation", row.pk)
-            yield ActionRow(DUE, row.requested_at, "requested", "edit", row.title, "", text, url, "Decide")
+            yield Task(
+                DUE, row.requested_at, "requested", "edit", row.title, "", text, url, "Decide", kind=TaskKind.REORGANISE
+            )
 
 
 def select_stuck_reviews() -> QuerySet[Review]:
@@ -54,16 +58,25 @@ def select_stuck_reviews() -> QuerySet[Review]:
     )
 
 
-def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[ActionRow]:
+def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[Task]:
     for review in reviews:
         url = build_path("review", review.integration.slug)
         text = f"Its review can't finish. {review.last_check.obstacle}"
-        yield ActionRow(
-            LATE, review.due_at, "due", "warning", review.integration.name, review.version, text, url, "Mend"
+        yield Task(
+            LATE,
+            review.due_at,
+            "due",
+            "warning",
+            review.integration.name,
+            review.version,
+            text,
+            url,
+            "Mend",
+            kind=TaskKind.STUCK_REVIEW,
         )
 
 
-def _build_promotion_tasks() -> Iterator[ActionRow]:
+def _build_promotion_tasks() -> Iterator[Task]:
     promotions = (
         PendingPromotion.objects.waiting().with_rollback_flag().select_related("integration", "environment", "revision")
     )
@@ -82,7 +95,7 @@ def _build_promotion_tasks() -> Iterator[ActionRow]:
         if undone := undone_rollbacks.get(promotion.pk):
             if all(earlier.rollback.withdrawn != revision for earlier in undone):
                 text += f" {undone[0]}, and this version has its values."
-                yield ActionRow(
+                yield Task(
                     DUE,
                     revision.approved_at,
                     "approved",
@@ -92,12 +105,33 @@ def _build_promotion_tasks() -> Iterator[ActionRow]:
                     text,
                     url,
                     "Check",
+                    kind=TaskKind.PROMOTE,
                 )
         elif promotion.set_id is None:
-            yield ActionRow(
-                DUE, revision.approved_at, "approved", "up", integration.name, revision.version, text, url, "Promote"
+            yield Task(
+                DUE,
+                revision.approved_at,
+                "approved",
+                "up",
+                integration.name,
+                revision.version,
+                text,
+                url,
+                "Promote",
+                kind=TaskKind.PROMOTE,
             )
         elif (promotion.set_id, environment) not in listed_sets:
             listed_sets.add((promotion.set_id, environment))
             url = build_path("change-set-promote", promotion.set_id, environment=environment.slug)
-            yield ActionRow(DUE, revision.approved_at, "approved", "up", promotion.set_title, "", text, url, "Promote")
+            yield Task(
+                DUE,
+                revision.approved_at,
+                "approved",
+                "up",
+                promotion.set_title,
+                "",
+                text,
+                url,
+                "Promote",
+                kind=TaskKind.PROMOTE,
+            )

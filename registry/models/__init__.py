@@ -67,7 +67,7 @@ from .monitoring.traffic import (
     UnservedDay,
     UnservedTotal,
 )
-from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
+from .notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webhook
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage
 from .pages import Page, count_capped, paginate, paginate_search, paginate_values

@@ -28,12 +28,25 @@ class Notice(models.Model):
         )
 
 
+class InboxWatch(models.Model):
+    """The last look at a person's tasks, so that each is announced once."""
+
+    # Without a constraint, because release 0.8.0 doesn't know this table.
+    person = models.OneToOneField(Person, on_delete=models.CASCADE, related_name="+", db_constraint=False)
+    looked_at = models.DateTimeField()
+    known_tasks = models.JSONField(default=dict)
+    """For the key of each task, the Unix time until which it stays known if it disappears."""
+    is_backlog = models.BooleanField(default=False)
+    """Whether the next look finds what waited before the upgrade, which isn't announced."""
+
+
 class Nudge(models.Model):
     """A reminder or escalation that was sent, so that it isn't sent twice."""
 
     class Kind(models.TextChoices):
         REMINDER = "reminder", "Reminder"
         ESCALATION = "escalation", "Escalation"
+        MANUAL = "manual", "Reminder by a person"
 
     review = models.ForeignKey(Review, on_delete=models.PROTECT, related_name="nudges")
     kind = models.CharField(max_length=10, choices=Kind)

@@ -2,14 +2,16 @@
 
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
+from functools import cache
 from itertools import chain
 from typing import Any
 
 from django.conf import settings
 from django.utils import timezone
 
-from registry.models import Notice, OutboxMessage, Person
-from registry.services import recipients
+from registry.models import Integration, Notice, OutboxMessage, Person
+from registry.services import briefings, recipients
+from registry.support.page_paths import find_integration_slug
 
 BURST = "burst"
 DAILY = "daily"
@@ -34,11 +36,16 @@ NEWS_KINDS = (
 """The beginnings of the kinds that ask nothing of their reader. All others are mailed at once."""
 
 
+def is_prompt(person: Person, kind: str) -> bool:
+    """False for news that the person reads later or never."""
+    return not kind.startswith(NEWS_KINDS) or person.news_mail == Person.NewsMail.AT_ONCE
+
+
 def choose_batch(person: Person, kind: str) -> str | None:
     """Return the batch of a notification, or None if it isn't mailed."""
     if not (person.email and person.wants_mail):
         return None
-    if not kind.startswith(NEWS_KINDS) or person.news_mail == Person.NewsMail.AT_ONCE:
+    if is_prompt(person, kind):
         return BURST
     if person.news_mail == Person.NewsMail.DAILY:
         return DAILY
@@ -48,13 +55,23 @@ def choose_batch(person: Person, kind: str) -> str | None:
 def build_payloads(notices: Iterable[Notice]) -> list[dict[str, Any]]:
     """Accounts that share an address get one e-mail for the same text."""
     mails: dict[tuple[str, str, str], dict[str, Any]] = {}
+    describe_once = cache(_describe_integration)
     for notice in notices:
         if batch := choose_batch(notice.person, notice.kind):
             address = notice.person.email
-            text = f"{notice.text}\n\n{settings.PUBLIC_URL.rstrip('/')}{notice.url}"
+            background = ""
+            # Only in the e-mail: the inbox shows comments as news, where each row would repeat it.
+            if notice.kind.startswith("thread."):
+                background = describe_once(find_integration_slug(notice.url) or "")
+            text = briefings.join_paragraphs(notice.text, background, settings.PUBLIC_URL.rstrip("/") + notice.url)
             mail = {"to": address, "subject": notice.title, "text": text, "kind": notice.kind, "batch": batch}
             mails.setdefault((address, notice.title, text), {**mail, "notices": []})["notices"].append(notice.pk)
     return [mails[key] for key in sorted(mails)]
+
+
+def _describe_integration(slug: str) -> str:
+    integrations = Integration.objects.select_related("in_force", "current")
+    return briefings.describe_integration(integrations.filter(slug=slug).first())
 
 
 def compute_due_time(batch: str | None, now: datetime) -> datetime:

@@ -21,7 +21,7 @@ from django.utils import timezone
 from registry.access import withholding
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
-from registry.services import mail_batches
+from registry.services import mail_batches, recipients
 from registry.services.background import delivery_loop, queues
 from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.support import sealing
@@ -85,6 +85,8 @@ class OutboxChannel:
     def send(self, message: OutboxMessage) -> Attempt:
         payload = dict(message.payload)
         if message.kind == MAIL:
+            if advice := recipients.explain_invitation(payload.get("notices", ())):
+                payload["text"] = f"{advice}\n\n{payload['text']}"
             for withheld in withholding.list_texts():
                 for part in ("subject", "text"):
                     payload[part] = withheld.replace(payload[part], withheld.marker)

@@ -1,22 +1,37 @@
 """Whether someone may still be mailed a notice. Their rights can change while the e-mail waits."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from urllib.parse import urlsplit
 
+from allauth.socialaccount.models import SocialAccount
+
 from registry.access import permissions, scoping
-from registry.models import Notice, Person, Review
+from registry.models import Notice, Person, Review, filter_by_permission
 from registry.support.page_paths import find_change_set_key, find_integration_slug
 
 SIGN_REQUESTS = ("review.opened", "review.reminded")
 RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
     "change_set.proposed": permissions.may_edit,
+    "redrive.needs_approval": lambda person: permissions.may_redrive(person) or permissions.may_release(person),
     "redrive.needs_person": permissions.may_redrive,
     "reorganisation.requested": permissions.may_decide_reorganisations,
     "review.escalated": permissions.may_change,
     "revision.review_due": permissions.may_change,
+    "task.decide_redrive": permissions.may_redrive,
+    "task.outage": permissions.may_override,
+    "task.promote": permissions.may_release,
+    "task.reorganise": permissions.may_decide_reorganisations,
+    "task.retire": permissions.may_release,
+    "task.review_override": permissions.may_end_override,
+    "task.submit_change_set": permissions.may_edit,
     "webhook.gone": permissions.may_manage_catalog,
 }
 """What the readers of other requests must be able to do."""
+HOW_TO_JOIN = (
+    "You have to set up your account before you can open the link below. To do that, follow the link in the e-mail "
+    "“Integration registry: Set up your account”. If you can't find that e-mail, or its link has expired, ask "
+    "{administrators} to invite you again."
+)
 
 
 def may_be_mailed(notice: Notice, address: str) -> bool:
@@ -25,7 +40,25 @@ def may_be_mailed(notice: Notice, address: str) -> bool:
         return False
     if notice.kind in SIGN_REQUESTS:
         return not _is_unable_to_sign(person, urlsplit(notice.url).path)
+    if notice.kind.startswith("task.") and not permissions.may_change(person):
+        return False
     return RIGHTS_BY_KIND.get(notice.kind, permissions.may_read)(person)
+
+
+def explain_invitation(notice_ids: Collection[int]) -> str:
+    """Tell a reader who can't sign in yet how to join. Only the invitation itself has its link."""
+    readers = Person.objects.filter(notices__in=notice_ids).distinct()
+    if not readers or not all(map(_is_only_invited, readers)):
+        return ""
+    administrators = Person.objects.filter(filter_by_permission("manage_catalog"), is_machine=False)
+    contact = administrators.exclude(pk__in=readers).order_by("pk").first()
+    if contact is None or any(reader.is_restricted for reader in readers):
+        return HOW_TO_JOIN.format(administrators="an administrator")
+    return HOW_TO_JOIN.format(administrators=f"an administrator, such as {contact.name},")
+
+
+def _is_only_invited(person: Person) -> bool:
+    return not person.has_usable_password() and not SocialAccount.objects.filter(user=person).exists()
 
 
 def _is_unable_to_sign(person: Person, page: str) -> bool:

@@ -17,6 +17,7 @@ PATHS = {
     "synthetic-check": "/integrations/{}/monitoring/checks/{}/{}/",
     "confirm": "/integrations/{}/confirm/",
     "design": "/integrations/{}/design/",
+    "home": "/",
     "integration": "/integrations/{}/",
     "integration-dead-letters": "/integrations/{}/dead-letters/",
     "letter": "/dead-letters/letters/{}/",

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from registry.models import OutboxMessage
+from registry.models import OutboxMessage, Role
 from registry.services.notifications import integration_notices, review_notices
 from registry.services.operations import delivery_problems
 from tests.change_sets import steps
@@ -25,15 +25,15 @@ def test_a_request_has_the_values_the_role_the_date_and_the_verdict(approved, an
     draft = steps.edit(approved.slug, lambda document: (move_url(document), require_header(document)), ann)
     review = steps.submit_alone(draft, ann)
     [mail] = receive(cora, minutes=1)
-    facts = f"Your role: Consumer team lead\nDue: {review.due_at:%d %B %Y}\nBreaking: yes, so it is approved as 2.0"
-    assert facts in mail.body
+    facts = f"Your role: Consumer team lead\nDue: {review.due_at:%d %B %Y}\n"
+    assert f"{facts}Breaking change: yes, so it will become version 2.0" in mail.body
     assert f"https://payments.example.com/v1 → {steps.NEW_URL}" in mail.body
 
 
 def test_a_burst_becomes_one_mail_with_the_requests_first(approved, ann, cora):
     integration_notices.notify_state_changed(approved, "deprecated", "Too old", by=ann)
     assert receive(cora, seconds=25) == []
-    review_notices.send_reminder(approved.reviews.get(), [cora])
+    review_notices.send_reminder(approved.reviews.get(), {cora: Role.CONSUMER_LEAD})
     assert receive(cora, seconds=10) == []
     [mail] = receive(cora, seconds=30)
     assert mail.subject == "2 notifications of different kinds, including “Still to sign: Orders to payments 0.1”"
@@ -44,7 +44,7 @@ def test_a_burst_becomes_one_mail_with_the_requests_first(approved, ann, cora):
 def test_an_endless_burst_is_sent_after_five_minutes(approved, cora):
     mails = []
     for _ in range(20):
-        review_notices.send_reminder(approved.reviews.get(), [cora])
+        review_notices.send_reminder(approved.reviews.get(), {cora: Role.CONSUMER_LEAD})
         mails += receive(cora, seconds=15)
     assert len(mails) == 1
 
@@ -54,7 +54,7 @@ def test_each_person_chooses_when_news_comes(approved, ann, cora, choice, mail_c
     sign_in(cora).post("/account/mail/", {"wants_mail": "on", "news_mail": choice})
     for reason in ("Too old", "Too slow"):
         integration_notices.notify_state_changed(approved, "deprecated", reason, by=ann)
-    review_notices.send_reminder(approved.reviews.get(), [cora])
+    review_notices.send_reminder(approved.reviews.get(), {cora: Role.CONSUMER_LEAD})
     daily_mails = OutboxMessage.objects.filter(payload__batch="daily")
     daily_mails.update(created_at=approved.created_at - timedelta(hours=20))
     assert {mail.next_attempt_at.hour for mail in daily_mails} <= {6}

@@ -121,6 +121,7 @@ CONDITIONS = {
     "registry_announceddeprecation": "false",
     "registry_disruption": "false",
     "registry_disruptionwatch": "false",
+    "registry_inboxwatch": "false",
     "registry_savedview": "owner_id = {person}",
     "registry_listpreference": "person_id = {person}",
     "registry_notice": _NOTICE,

@@ -17,6 +17,7 @@ from registry.dead_letters.redrives.route import Route, is_few, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.redrives.waves import stop
 from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.services.notifications import redrive_notices
 from registry.support.errors import Invalid
 
 CHUNK = 1_000
@@ -139,3 +140,5 @@ def _finish_gathering(job: RedriveJob, routes: list[Route]) -> None:
     )
     if job.state == JobState.FINISHED:
         jobs.record_event("redrive.finished", job, by=None, sent=0)
+    elif job.state == JobState.AWAITING_APPROVAL:
+        redrive_notices.notify_approvers(job)

@@ -22,6 +22,7 @@ from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.background import queues
+from registry.services.notifications import redrive_notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.shortening import shorten
@@ -202,6 +203,7 @@ def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     destinations.confirm_used(locked_job, approver=by)
     _set_state(locked_job, get_sending_state(locked_job), approved_by=by, approved_at=timezone.now())
     record_event("redrive.approved", locked_job, by=by, note=note, letters=locked_job.total)
+    redrive_notices.notify_approved(locked_job, note, by=by)
     return locked_job
 
 
@@ -298,6 +300,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
     _set_state(locked_job, State.CANCELLED, ended_at=now, trouble="", paused_because="", question="")
     record_event("redrive.cancelled", locked_job, by=by, why=reason, given_back=count)
+    redrive_notices.notify_cancelled(locked_job, reason, by=by)
     return locked_job
 
 

@@ -12,6 +12,7 @@ from django.db import models
 from django.db.models import Case, CharField, Exists, F, OuterRef, Q, Value, When
 from django.utils import timezone
 
+from registry.design.quantities.plurals import join_words
 from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents
 from registry.design.record.upgrades import FORMAT, upgrade
 from registry.migrations._defaults import build_default_requirement
@@ -426,7 +427,10 @@ class Review(models.Model):
         sections = [section for section in self._list_further_sections(role) if section in self.section_hashes]
         if not sections or ROLE_SECTIONS[role] == TYPED_SECTIONS:
             return MEANINGS[role]
-        return f"{MEANINGS[role]} This includes the {' and '.join(sections)}."
+        names = [section for section in sections if section != "answers"]
+        if "answers" in sections:
+            names.append("remarks on single values, such as “not known”")
+        return f"{MEANINGS[role]} This includes the {join_words(names)}."
 
     def _list_further_sections(self, role: str) -> tuple[str, ...]:
         """It is the consumer who retries a topic's messages, and keeps their order meanwhile."""

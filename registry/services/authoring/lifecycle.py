@@ -118,9 +118,8 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
     if locked_integration.state == Integration.State.RETIRED:
         raise Conflict(f"{locked_integration.name} is retired already.")
     if not needs_second_person(locked_integration, by=by):
-        alone = {"is_alone": True} if _is_critical(locked_integration) else {}
         _clear_request(locked_integration)
-        _retire(locked_integration, reason, by=by, **alone)
+        _retire(locked_integration, reason, by=by, is_alone=_is_critical(locked_integration))
         return locked_integration
     if locked_integration.retirement_requested_at is not None:
         raise Conflict(f"Retiring {locked_integration.name} was requested already.", "An approver can approve it.")
@@ -142,8 +141,7 @@ def agree_to_retire(integration: Integration, *, by: Person) -> Integration:
     reason = locked_integration.retirement_reason
     assert requested_by is not None
     _clear_request(locked_integration)
-    alone = {"is_alone": True} if by == requested_by else {}
-    _retire(locked_integration, reason, by=by, requested_by=requested_by.username, **alone)
+    _retire(locked_integration, reason, by=by, requester=requested_by, is_alone=by == requested_by)
     return locked_integration
 
 
@@ -183,11 +181,18 @@ def _lock_with_request(integration: Integration) -> Integration:
     return locked_integration
 
 
-def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str | bool) -> None:
-    _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
+def _retire(
+    integration: Integration, reason: str, *, by: Person, requester: Person | None = None, is_alone: bool = False
+) -> None:
+    details: dict[str, Any] = {"reason": reason}
+    if requester:
+        details["requested_by"] = requester.username
+    if is_alone:
+        details["is_alone"] = True
+    _set_state(integration, Integration.State.RETIRED, details, by=by)
     review_dates.update_due_date(integration)
     schedules.refuse_after_retirement(integration)
-    integration_notices.notify_state_changed(integration, "retired", reason, by=by)
+    integration_notices.notify_state_changed(integration, "retired", reason, by=by, requester=requester)
     checked_versions.end_outages(integration)
 
 

@@ -14,7 +14,9 @@ from registry.models import (
     Person,
     Review,
     SignOff,
+    Thread,
 )
+from registry.services import briefings
 from registry.services.notifications import sign_requests
 from registry.services.notifications.notices import may_open, notify, notify_each
 from registry.support.page_paths import build_path
@@ -28,7 +30,18 @@ def notify_change_set_opened(change_set: ChangeSet, person: Person, requests: li
     if not requests:
         return
     lead_in = f"{change_set.created_by.name} asks you to sign {format_count(len(requests), 'record')}."
-    text = f"{lead_in}\n\n{change_set.reason}\n\n{sign_requests.describe(requests)}"
+    reviews = [request.review for request in requests]
+    open_count = Thread.objects.filter(
+        revision__in=[review.revision_id for review in reviews], resolved_at=None
+    ).count()
+    text = briefings.join_paragraphs(
+        lead_in,
+        briefings.name_systems(review.record for review in reviews),
+        change_set.reason and f"Note from the author: {change_set.reason}",
+        sign_requests.describe(requests),
+        f"Unresolved comments: {open_count:,}" if open_count else "",
+        "Open the page, and read the changes. Then sign them there.",
+    )
     notify([person], "review.opened", f"To sign: {change_set.title}", text, build_path("change-set", change_set.pk))
 
 

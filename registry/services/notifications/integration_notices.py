@@ -17,6 +17,7 @@ from registry.models import (
     SignOff,
     filter_by_permission,
 )
+from registry.services import briefings
 from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
 
@@ -55,13 +56,15 @@ def notify_rollout_rolled_back(rollout: Rollout) -> None:
     )
 
 
-def notify_state_changed(integration: Integration, state: str, reason: str, *, by: Person) -> None:
+def notify_state_changed(
+    integration: Integration, state: str, reason: str, *, by: Person, requester: Person | None = None
+) -> None:
     """Notify all users responsible for the integration that it was deprecated or retired."""
     text = f"{by.name} {state} {integration.name}."
     if reason:
         text = f"{by.name} {state} {integration.name}:\n\n{reason}"
     notify(
-        find_responsible_people(integration) - {by},
+        (find_responsible_people(integration) | {requester or by}) - {by},
         f"integration.{state}",
         f"{state.capitalize()}: {integration.name}",
         text,
@@ -75,7 +78,10 @@ def notify_review_due(integration: Integration) -> None:
         [integration.owner or integration.created_by],
         "revision.review_due",
         f"To check by {integration.review_due_on:%d %B}: {integration.name}",
-        f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
+        briefings.join_paragraphs(
+            f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
+            briefings.describe_integration(integration),
+        ),
         build_path("confirm", integration.slug),
     )
 
@@ -121,8 +127,11 @@ def notify_retirement_requested(integration: Integration) -> None:
         (approvers | find_responsible_people(integration)) - {by},
         "integration.retirement_requested",
         f"To approve: retire {integration.name}",
-        f"{by.name} wants to retire {integration.name}. An approver has to approve"
-        f" it.\n\n{integration.retirement_reason}",
+        briefings.join_paragraphs(
+            f"{by.name} wants to retire {integration.name}. An approver has to approve it.",
+            integration.retirement_reason,
+            briefings.describe_integration(integration),
+        ),
         build_path("retire", integration.slug),
     )
 

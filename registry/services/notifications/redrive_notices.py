@@ -1,19 +1,72 @@
-"""Tells the requester of a redrive about it, or others who can act once the requester has lost the right."""
+"""Notices about redrives. None quotes a message, or the search that selected it."""
+
+from collections.abc import Iterable
 
 from django.db import transaction
 
 from registry.access import permissions, scoping
-from registry.design.quantities.plurals import join_words
+from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Person, RedriveJob, filter_by_permission
+from registry.services import briefings
 from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
 
+NEEDS_APPROVAL = "redrive.needs_approval"
 NEEDS_PERSON = "redrive.needs_person"
 UNATTENDED = "redrive.unattended"
 
 
 def is_attended(job: RedriveJob) -> bool:
     return permissions.may_control_redrive(job.requested_by, job)
+
+
+def notify_approvers(job: RedriveJob) -> None:
+    may_approve = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
+    ask_for_approval(job, Person.objects.filter(may_approve))
+
+
+def ask_for_approval(job: RedriveJob, candidates: Iterable[Person]) -> None:
+    source = job.source
+    readers = [person for person in candidates if scoping.is_visible(job, person)]
+    approvers = [person for person in readers if permissions.may_approve_redrive(person, job)]
+    facts = (
+        f"From: {source.place}",
+        f"To: {join_words(job.topics)}",
+        f"Environment: {source.broker.environment.name}",
+        f"Reason for sending: {job.reason}",
+        f"Why it needs approval: {job.second_because}",
+    )
+    text = briefings.join_paragraphs(
+        f"{job.requested_by.name} wants to send {format_count(job.total, 'failed message')} again. "
+        "Nothing is sent until you or a colleague approves.",
+        "\n".join(facts),
+        briefings.describe_integration(source.integration),
+        "Open the page, and check what would be sent. Then choose “Approve and send”, or cancel the redrive.",
+    )
+    title = f"To approve: redrive {format_count(job.total, 'message')} of {source.owner.name}"
+    notify(approvers, NEEDS_APPROVAL, title, text, build_path("redrive", job.pk))
+
+
+def notify_approved(job: RedriveJob, note: str, *, by: Person) -> None:
+    _notify_decision(job, "approved", "Sending starts now, and you will be told the result.", note, by=by)
+
+
+def notify_cancelled(job: RedriveJob, reason: str, *, by: Person) -> None:
+    _notify_decision(
+        job, "cancelled", "Messages that were not sent are still in the list of dead letters.", reason, by=by
+    )
+
+
+def _notify_decision(job: RedriveJob, decision: str, effect: str, note: str, *, by: Person) -> None:
+    if by == job.requested_by or not scoping.is_visible(job, job.requested_by):
+        return
+    source = job.source
+    text = briefings.join_paragraphs(
+        f"{by.name} {decision} your redrive from {source.place} in {source.broker.environment.name}. {effect}",
+        note and f"{by.name} wrote: {note}",
+    )
+    title = f"{decision.capitalize()}: redrive {job.pk} of {source.owner.name}"
+    notify([job.requested_by], f"redrive.{decision}", title, text, build_path("redrive", job.pk))
 
 
 def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
@@ -26,6 +79,8 @@ def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None
         if kind == NEEDS_PERSON:
             kind = UNATTENDED
             RedriveJob.objects.filter(pk=job.pk).update(is_unattended=True)
+    if kind in (NEEDS_PERSON, UNATTENDED):
+        text = briefings.join_paragraphs(text, briefings.describe_integration(source.integration))
     notify(people, kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
 
 

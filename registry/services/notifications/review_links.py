@@ -10,15 +10,20 @@ from registry.support.page_paths import build_path
 
 
 def build_for_people(review: Review, people: Collection[Person]) -> dict[Person, str]:
-    """Return each person's link, which compares with the last earlier round that they signed or returned."""
-    last_rounds = {}
-    if review.round > 1:
-        earlier_rounds = Review.objects.rounds_of(review.revision).filter(round__lt=review.round)
-        returns = earlier_rounds.filter(state=Review.State.CHANGES_REQUESTED).values_list("ended_by", "round")
-        signatures = _select_sign_offs().filter(review__in=earlier_rounds).values_list("person", "review__round")
-        last_rounds = dict(sorted([*returns, *signatures]))
+    """Return each person's link, which compares with the last earlier round that they answered."""
+    last_rounds = find_answered_rounds(review)
     slug = review.integration.slug
     return {person: _build_url(slug, review.version, review.round, last_rounds.get(person.pk)) for person in people}
+
+
+def find_answered_rounds(review: Review) -> dict[int, int]:
+    """Return the last earlier round that each person signed or returned, by the person's ID."""
+    if review.round == 1:
+        return {}
+    earlier_rounds = Review.objects.rounds_of(review.revision).filter(round__lt=review.round)
+    returns = earlier_rounds.filter(state=Review.State.CHANGES_REQUESTED).values_list("ended_by", "round")
+    signatures = _select_sign_offs().filter(review__in=earlier_rounds).values_list("person", "review__round")
+    return dict(sorted([*returns, *signatures]))
 
 
 def build_for_integrations(slugs: Collection[str], person: Person) -> dict[str, str]:

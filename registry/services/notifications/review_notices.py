@@ -22,11 +22,15 @@ from registry.models import (
     SignOff,
     filter_by_permission,
 )
-from registry.services.notifications import sign_requests
+from registry.models.review.reviews import ReviewQuerySet
+from registry.services import briefings
+from registry.services.notifications import round_changes, sign_requests
 from registry.services.notifications.notices import notify, notify_each
 from registry.support.page_paths import build_path
 
 MAX_LISTED_CHANGES = 10
+HOW_TO_SIGN = "Open the page, and read the design. Then sign it there, or request changes."
+HOW_TO_REVISE = "Open the page, change the draft, and submit it again."
 
 
 def notify_review_opened(review: Review, verdict: Verdict | None = None, *, asks_author: bool = False) -> None:
@@ -42,32 +46,46 @@ def notify_new_signers(people: Iterable[Person]) -> None:
     if not Review.objects.open().exists():
         return
     for person in people:
-        for review in Review.objects.waiting_for(person):
-            _request_signatures(review, {person: Role(vars(review)["role"])})
+        ask_for_signatures(person, Review.objects.all())
+
+
+def ask_for_signatures(person: Person, reviews: ReviewQuerySet) -> None:
+    for review in reviews.waiting_for(person):
+        _request_signatures(review, {person: Role(vars(review)["role"])})
 
 
 def _request_signatures(review: Review, roles: dict[Person, Role], verdict: Verdict | None = None) -> None:
-    summary = sign_requests.summarize_review(review, verdict)
     texts = {}
-    for person, role in roles.items():
+    for person, briefing in _brief_signers(review, roles, verdict).items():
         lead_in = f"{review.submitted_by.name} asks you to sign {_format_name(review)}."
-        if role == Role.AUTHOR:
-            lead_in = f"{_format_name(review)} was submitted with you as its author."
-        details = sign_requests.describe([sign_requests.Request(review, role, summary)])
-        texts[person] = f"{lead_in}\n\n{review.change_note}\n\n{details}"
+        if roles[person] == Role.AUTHOR:
+            lead_in = f"{_format_name(review)} needs your signature as its author."
+        texts[person] = f"{lead_in}\n\n{briefing}"
     notify_each(texts, "review.opened", f"To sign: {_format_name(review)}", review)
 
 
-def send_reminder(review: Review, people: Iterable[Person]) -> None:
-    """Notify users whose signature is missing."""
-    since = f"{review.submitted_at:%d %B}"
-    notify(
-        people,
-        "review.reminded",
-        f"Still to sign: {_format_name(review)}",
-        f"{_format_name(review)} has been waiting for your signature since {since}; it is due {review.due_at:%d %B}.",
-        review,
-    )
+def _brief_signers(review: Review, roles: dict[Person, Role], verdict: Verdict | None = None) -> dict[Person, str]:
+    if not roles:
+        return {}
+    summary = sign_requests.summarize_review(review, verdict)
+    subject = briefings.describe_record(review.record)
+    note = review.change_note and f"Note from the author: {review.change_note}"
+    news = round_changes.describe_for_people(review, roles)
+    points = briefings.describe_open_points(review.revision_id)
+    texts = {}
+    for person, role in roles.items():
+        details = sign_requests.describe([sign_requests.Request(review, role, summary)])
+        texts[person] = briefings.join_paragraphs(subject, note, news.get(person, ""), details, points, HOW_TO_SIGN)
+    return texts
+
+
+def send_reminder(review: Review, roles: dict[Person, Role], *, by: Person | None = None) -> None:
+    """Repeat the whole request, so that nobody has to look for the first e-mail."""
+    lead_in = f"{_format_name(review)} has been waiting for your signature since {review.submitted_at:%d %B}."
+    if by:
+        lead_in += f" {by.name} sends you this reminder."
+    texts = {person: f"{lead_in}\n\n{briefing}" for person, briefing in _brief_signers(review, roles).items()}
+    notify_each(texts, "review.reminded", f"Still to sign: {_format_name(review)}", review)
 
 
 def send_escalation(review: Review, people: Iterable[Person], missing: str) -> None:
@@ -76,7 +94,11 @@ def send_escalation(review: Review, people: Iterable[Person], missing: str) -> N
         people,
         "review.escalated",
         f"Overdue: {_format_name(review)}",
-        f"{_format_name(review)} was due {review.due_at:%d %B} and still needs: {missing}.",
+        briefings.join_paragraphs(
+            f"The review of {_format_name(review)} was due on {review.due_at:%d %B}. Missing signatures: {missing}.",
+            briefings.describe_record(review.record),
+            "The page shows who can sign. Sign it if you can, or ask them to.",
+        ),
         review,
     )
 
@@ -85,7 +107,8 @@ def notify_review_stuck(review: Review, obstacle: str) -> None:
     """Notify the administrators, the author and the integration's owner."""
     is_concerned = Q(pk__in=(review.submitted_by_id, review.integration.owner_id))
     people = Person.objects.filter(filter_by_permission("manage_catalog") | is_concerned)
-    notify(people, "review.stuck", f"Can't finish: {_format_name(review)}", obstacle, review)
+    text = briefings.join_paragraphs(obstacle, briefings.describe_record(review.record))
+    notify(people, "review.stuck", f"Can't finish: {_format_name(review)}", text, review)
 
 
 def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], sentences: list[str]) -> None:
@@ -154,7 +177,15 @@ def _describe_reach(revision: Revision, held_environments: list[Environment]) ->
 
 def notify_changes_requested(review: Review) -> None:
     action = f"requests changes to {_format_name(review)}:"
-    _notify_round_ended(review, _select_authors(review), "review.changes_requested", "Changes requested", action)
+    authors = set(_select_authors(review))
+    paragraphs = (
+        briefings.describe_open_points(review.revision_id),
+        briefings.describe_record(review.record),
+        HOW_TO_REVISE,
+    )
+    _notify_round_ended(
+        review, authors, "review.changes_requested", "Changes requested", action, briefings.join_paragraphs(*paragraphs)
+    )
 
 
 def notify_review_withdrawn(review: Review) -> None:
@@ -167,17 +198,16 @@ def notify_review_restarted(old_round: Review) -> None:
     _notify_round_ended(old_round, _select_authors(old_round), "review.restarted", "Restarted", action)
 
 
-def _notify_round_ended(review: Review, people: Iterable[Person], kind: str, outcome: str, action: str) -> None:
-    """Notify these people, and those whose signature became void."""
+def _notify_round_ended(
+    review: Review, people: Iterable[Person], kind: str, outcome: str, action: str, next_steps: str = ""
+) -> None:
+    """Notify these people. Those whose signature became void are told too, but without the next steps."""
     assert review.ended_by is not None
-    signed_people = {sign_off.person for sign_off in review.sign_offs.select_related("person")}
-    notify(
-        {*people, *signed_people} - {review.ended_by},
-        kind,
-        f"{outcome}: {_format_name(review)}",
-        f"{review.ended_by.name} {action}\n\n{review.outcome_note}",
-        review,
-    )
+    text = f"{review.ended_by.name} {action}\n\n{review.outcome_note}"
+    texts = {sign_off.person: text for sign_off in review.sign_offs.select_related("person")}
+    texts |= dict.fromkeys(people, briefings.join_paragraphs(text, next_steps))
+    texts.pop(review.ended_by, None)
+    notify_each(texts, kind, f"{outcome}: {_format_name(review)}", review)
 
 
 def close_sign_requests(review: Review) -> None:

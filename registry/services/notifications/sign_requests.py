@@ -12,6 +12,7 @@ from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
+from registry.services import briefings
 from registry.services.signers import get_signed_ids, list_deputies, list_signers
 from registry.services.word_matching import load_word_matching
 
@@ -57,24 +58,29 @@ def summarize_review(review: Review, verdict: Verdict | None = None) -> Summary:
 def describe(requests: Sequence[Request]) -> str:
     roles = dict.fromkeys(request.role.label for request in requests)
     due_at = min(request.review.due_at for request in requests)
-    facts = [f"Your role: {join_words(roles)}", f"Due: {due_at:%d %B %Y}", f"Breaking: {_describe_verdicts(requests)}"]
+    facts = [f"Your role: {join_words(roles)}", f"Due: {due_at:%d %B %Y}"]
+    if len(requests) == 1 and requests[0].summary.is_first_version and not requests[0].summary.risks:
+        return "\n".join([*facts, "This is a new design. No version of it has been approved yet."])
+    facts.append(f"Breaking change: {_describe_verdicts(requests)}")
     if outliers := [request.review.integration.name for request in requests if request.stands_out]:
         facts.append(f"Different from the other records: {format_names(outliers)}")
-    changes: Counter[str] = Counter()
-    risks: Counter[str] = Counter()
+    changes: list[str] = []
+    risks: list[str] = []
     for request in sorted(requests, key=lambda request: not request.stands_out):
-        risks.update(request.summary.risks)
-        if request.summary.is_first_version:
-            changes["The first version"] += 1
-        else:
-            changes.update(map(_format_line, request.summary.lines))
-        if request.summary.has_files:
-            changes["Attachments or API descriptions"] += 1
-    paragraphs = ["\n".join(facts)]
-    for heading, counts, limit in (("Changes:", changes, MAX_LINES), ("Risks:", risks, MAX_RISKS)):
-        if counts:
-            paragraphs.append("\n".join([heading, *_list_counted(counts, limit, shows_counts=len(requests) > 1)]))
-    return "\n\n".join(paragraphs)
+        changes += list_changes(request.summary)
+        risks += request.summary.risks
+    return briefings.join_paragraphs(
+        "\n".join(facts),
+        format_list("Changes to approve:", changes, MAX_LINES, shows_counts=len(requests) > 1),
+        format_list("Risks:", risks, MAX_RISKS, shows_counts=len(requests) > 1),
+    )
+
+
+def list_changes(summary: Summary) -> list[str]:
+    changes = ["A new design"] if summary.is_first_version else list(map(_format_line, summary.lines))
+    if summary.has_files:
+        changes.append("Attachments or API descriptions")
+    return changes
 
 
 def _describe_verdicts(requests: Sequence[Request]) -> str:
@@ -84,7 +90,7 @@ def _describe_verdicts(requests: Sequence[Request]) -> str:
     if breaking and breaking[0].dispute:
         return "yes, but its author disputes that"
     if breaking:
-        return f"yes, so it is approved as {breaking[0].revision.major + 1}.0"
+        return f"yes, so it will become version {breaking[0].revision.major + 1}.0"
     if any(request.summary.verdict == "not_compared" for request in requests):
         return "unknown, because some changes could not be compared"
     return "no"
@@ -92,12 +98,15 @@ def _describe_verdicts(requests: Sequence[Request]) -> str:
 
 def _format_line(line: Line) -> str:
     if line.is_long or len(str(line)) > MAX_LINE_LENGTH:
-        return f"{rename_labels(line.label)}: a long text, see the page"
+        return f"{rename_labels(line.label)}: {briefings.LONG_TEXT}"
     return str(line)
 
 
-def _list_counted(counts: Counter[str], limit: int, *, shows_counts: bool) -> list[str]:
-    rows = []
+def format_list(heading: str, texts: list[str], limit: int, *, shows_counts: bool = False) -> str:
+    if not texts:
+        return ""
+    counts = Counter(texts)
+    rows = [heading]
     for text, count in list(counts.items())[:limit]:
         row = f"- {Truncator(text).chars(MAX_LINE_LENGTH)}"
         if shows_counts:
@@ -105,4 +114,4 @@ def _list_counted(counts: Counter[str], limit: int, *, shows_counts: bool) -> li
         rows.append(row)
     if len(counts) > limit:
         rows.append(f"- and {len(counts) - limit:,} more")
-    return rows
+    return "\n".join(rows)

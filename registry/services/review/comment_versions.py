@@ -7,11 +7,22 @@ from itertools import islice
 from typing import Any
 
 from django.db import transaction
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
 from registry.design.record.documents import to_canonical_bytes
-from registry.models import Comment, CommentVersion, Delivery, Event, Integration, Notice, OutboxMessage, Person
+from registry.models import (
+    ChangeSetEntry,
+    Comment,
+    CommentVersion,
+    Delivery,
+    Event,
+    Integration,
+    Notice,
+    OutboxMessage,
+    Person,
+)
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject
 from registry.services.review import threads
@@ -49,7 +60,7 @@ def _add_version(comment: Comment, text: str, kind: str, by: Person) -> None:
     if text and text == comment.current_text:
         return
     CommentVersion.objects.create(comment=comment, text=text, at=timezone.now())
-    if comment.text:
+    if comment.current_text:
         _hide_in_notifications(comment, integration)
     _hide_in_deliveries(comment, integration)
     data = {"thread": thread.pk, "path": thread.path, "comment": comment.pk}
@@ -57,13 +68,19 @@ def _add_version(comment: Comment, text: str, kind: str, by: Person) -> None:
 
 
 def _hide_in_notifications(comment: Comment, integration: Integration) -> None:
-    quotation = re.compile(rf"(:\n\n|: ){re.escape(comment.text)}(?=\n\n|\Z)")
+    quotation = re.compile(rf"(:\n\n|: ){re.escape(comment.current_text)}(?=\n\n|\Z)")
     page = build_path("integration", integration.slug)
-    notices = Notice.objects.filter(kind__startswith="thread.", at__gte=comment.at, url__startswith=page)
-    for notice in notices.filter(text__contains=comment.text):
+    is_about_record = Q(url__startswith=page)
+    links_to_record = Q(payload__text__icontains=page)
+    entries = ChangeSetEntry.objects.filter(review__revision=comment.thread.revision_id)
+    for key in entries.values_list("change_set", flat=True):
+        is_about_record |= Q(url=build_path("change-set", key))
+        links_to_record |= Q(payload__text__icontains=build_path("change-set", key))
+    notices = Notice.objects.filter(is_about_record, at__gte=comment.at)
+    for notice in notices.filter(text__contains=comment.current_text):
         notice.text = quotation.sub(rf"\1{HIDDEN}", notice.text)
         notice.save(update_fields=("text",))
-    mails = OutboxMessage.objects.waiting().filter(kind="mail", payload__text__icontains=page)
+    mails = OutboxMessage.objects.waiting().filter(links_to_record, kind="mail")
     for mail in mails.select_for_update(skip_locked=True):
         mail.payload["text"], count = quotation.subn(rf"\1{HIDDEN}", mail.payload["text"])
         if count:

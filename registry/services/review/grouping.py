@@ -85,22 +85,32 @@ def follow(new_round: Review) -> None:
         attach(entry, new_round)
 
 
-def announce(change_set: ChangeSet, *, by: Person) -> None:
+def _list_requests(change_set: ChangeSet) -> dict[Person, list[sign_requests.Request]]:
     entries = change_set.entries.exclude(review=None).order_by("pk").prefetch_related("review__sign_offs")
     entries = entries.select_related("review__integration__in_force", "review__submitted_by")
     summaries = {entry.pk: Summary.from_json(entry.summary) for entry in entries}
     largest = find_largest_group({entry.pk: Summary.from_json(entry.short_summary) for entry in entries})
     requests: defaultdict[Person, list[sign_requests.Request]] = defaultdict(list)
-    slugs = []
     for entry in entries:
         review = entry.review
         assert review is not None
-        slugs.append(review.integration.slug)
         if not review.is_open:
             continue
         for person, role in sign_requests.find_roles(review).items():
             stands_out = bool(largest) and entry.pk not in largest and not person.is_restricted
             requests[person].append(sign_requests.Request(review, role, summaries[entry.pk], stands_out))
+    return requests
+
+
+def ask_for_signatures(change_set: ChangeSet, person: Person) -> None:
+    """For someone who became a signer after the set was submitted."""
+    change_set_notices.notify_change_set_opened(change_set, person, _list_requests(change_set).get(person, []))
+
+
+def announce(change_set: ChangeSet, *, by: Person) -> None:
+    entries = change_set.entries.exclude(review=None).order_by("pk")
+    slugs = list(entries.values_list("review__integration__slug", flat=True))
+    requests = _list_requests(change_set)
     requests.pop(by, None)
     for person, own_requests in requests.items():
         change_set_notices.notify_change_set_opened(change_set, person, own_requests)

@@ -1,13 +1,14 @@
 """Reminds users of missing signatures, and escalates overdue reviews. Each reminder is sent once."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 
 from django.conf import settings
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import Q, QuerySet
 from django.utils import timezone
 
+from registry.access import permissions
 from registry.models import (
     SIDES,
     TEAM_ROLES,
@@ -21,7 +22,8 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import review_notices
+from registry.services.notifications import review_notices, sign_requests
+from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]
 
@@ -47,24 +49,57 @@ def _find_due(now: datetime) -> Iterator[DueNudge]:
 
 @transaction.atomic
 def _nudge(key: int, kind: Nudge.Kind, turn: int, now: datetime) -> bool:
-    integration, _, review = locks.lock_review(key)
+    _, _, review = locks.lock_review(key)
     if not review.is_open:
         return False
     _, is_new = Nudge.objects.get_or_create(review=review, kind=kind, turn=turn, defaults={"at": now})
     if not is_new:
         return False
-    missing = ", ".join(role.label.lower() for role in review.count_missing_signatures())
     if kind == Nudge.Kind.REMINDER:
-        people = review_notices.list_requested_signers(review)
-        review_notices.send_reminder(review, people)
+        roles = sign_requests.find_roles(review)
+        review_notices.send_reminder(review, roles)
+        _record("review.reminded", review, roles, by=None)
     else:
         people = list(_find_escalation_recipients(review))
-        review_notices.send_escalation(review, people, missing)
-    data = {"round": review.round, "missing": missing, "told": sorted(person.username for person in people)}
-    subject = f"integration/{integration.slug}/{review.version}"
-    event_kind = "review.reminded" if kind == Nudge.Kind.REMINDER else "review.escalated"
-    events.record(event_kind, by=None, integration=integration, subject=subject, data=data)
+        review_notices.send_escalation(review, people, _name_missing_roles(review))
+        _record("review.escalated", review, people, by=None)
     return True
+
+
+@transaction.atomic
+def remind_now(review: Review, *, by: Person) -> list[Person]:
+    """Remind the others whose signature is missing, and return them."""
+    integration, _, review = locks.lock_review(review.pk)
+    if not (permissions.may_comment(by) and permissions.may_act_on(by, integration)):
+        raise NotAllowed("Only people who may comment on a review can send a reminder.", "Ask its author.")
+    if not review.is_open:
+        raise Conflict("This review has ended.", "No reminder is needed.")
+    if select_recent_reminders().filter(review=review).exists():
+        raise Conflict("Someone has sent a reminder in the last 24 hours.", "Try again tomorrow.")
+    roles = sign_requests.find_roles(review)
+    roles.pop(by, None)
+    if not roles:
+        raise Conflict("There is nobody else who could sign.", "Open the review to see what it needs.")
+    review.nudges.create(kind=Nudge.Kind.MANUAL, turn=review.nudges.count() + 1, at=timezone.now())
+    review_notices.send_reminder(review, roles, by=by)
+    _record("review.reminded", review, roles, by=by)
+    return list(roles)
+
+
+def select_recent_reminders() -> QuerySet[Nudge]:
+    """Each of these keeps people from sending another for its review."""
+    return Nudge.objects.filter(kind=Nudge.Kind.MANUAL, at__gt=timezone.now() - timedelta(hours=24))
+
+
+def _name_missing_roles(review: Review) -> str:
+    return ", ".join(role.label.lower() for role in review.count_missing_signatures())
+
+
+def _record(kind: str, review: Review, people: Iterable[Person], *, by: Person | None) -> None:
+    usernames = sorted(person.username for person in people)
+    details = {"round": review.round, "missing": _name_missing_roles(review), "told": usernames}
+    subject = f"integration/{review.integration.slug}/{review.version}"
+    events.record(kind, by=by, integration=review.integration, subject=subject, data=details)
 
 
 def _find_escalation_recipients(review: Review) -> Iterator[Person]:

@@ -128,12 +128,14 @@ def withdraw_signature(review: Review, *, by: Person, reason: str = "") -> Revie
 @transaction.atomic
 def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     """Return the version to its author as a draft. Signatures given so far become void."""
-    comment = clean_text("comment", comment)
+    comment = clean_text("comment", comment, required=False)
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_change_requester(by, locked_review)
     pending.send(revision, by=by)
-    _end(locked_review, Review.State.CHANGES_REQUESTED, comment, by=by)
+    if not comment and not threads.select_own_open(revision.pk, by).exists():
+        raise Invalid([Problem("comment", "is missing", "Write a few words.")])
+    _end(locked_review, Review.State.CHANGES_REQUESTED, comment or "See the comments.", by=by)
     _reopen(integration, revision, locked_review, "review.changes_requested", by=by)
     review_notices.notify_changes_requested(locked_review)
     grouping.announce_end(grouping.find_change_set_id(locked_review))

@@ -16,7 +16,7 @@ from registry.services.accounts import tokens
 from registry.services.audit import past_access
 from registry.services.authoring import revisions
 from registry.services.live import overrides
-from registry.services.notifications import review_notices
+from registry.services.notifications import review_notices, sign_requests
 from tests import landscape, letters, states
 from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person
@@ -165,7 +165,7 @@ def test_access_follows_the_model(work, ada, empty_cache, seed, length):
     operators = {}
     for number in range(length):
         review = Review.objects.open().get()
-        review_notices.send_reminder(review, review_notices.list_requested_signers(review))
+        review_notices.send_reminder(review, sign_requests.find_roles(review))
         step, changed = steps.take_one()
         operators[timezone.now()] = count_production_tokens(accounts)
         tasks.recheck.run()

@@ -67,7 +67,7 @@ def test_overdue_review_is_escalated_to_other_team_members(
     sign(review, "consumer_lead")
     remind_after(7.1, review)
     assert list_notified("review.escalated") == ["ann", "ivy", "mallory", "paul", "zoe"]
-    assert "still needs: author, provider team lead" in Notice.objects.filter(kind="review.escalated")[0].text
+    assert "signatures: author, provider team lead" in Notice.objects.filter(kind="review.escalated")[0].text
     count = Notice.objects.count()
     assert remind_after(7.2, review) == 0
     assert Notice.objects.count() == count
