@@ -43,7 +43,7 @@ class Page:
         return get_url(self.name) + self.suffix
 
 
-INBOX = Page("Inbox", "home", words="home start notifications notices", within=("/notices/",))
+INBOX = Page("Inbox", "home", words="home start notifications notices", within=("/notices/", "/reviews/"))
 SETTINGS = Page("Settings", "organisation")
 """Opens on a page that every user may open."""
 ENTRIES = (
@@ -96,7 +96,7 @@ SETTINGS_PAGES = (
     AUDIT,
 )
 OTHER_PAGES = (
-    Page("In review", "integrations", "?revision_state=in_review", words="reviews approvals"),
+    Page("Open reviews", "open-reviews", words="in review approvals remind overdue"),
     Page("Map", "landscape", words="landscape diagram"),
     Page("Topics", "topics", words="queues"),
     Page("Events", "events", words="cloudevents"),

@@ -95,6 +95,7 @@ def list_visits() -> list[Visit]:
         Visit("audit log", _lazy_url("audit-log")),
         Visit("audit log of one integration", _lazy_url("audit-log", chain=full_slug)),
         Visit("designed against observed", _lazy_url("problems", source="differences")),
+        Visit("open reviews", _lazy_url("open-reviews")),
         Visit("change sets", _lazy_url("change-sets")),
         Visit("findings across integrations", _lazy_url("problems", source="findings")),
         Visit("verification of a hash", _build_verification_url),

@@ -36,6 +36,7 @@ ROUTES_BY_PAGE = {
     "review/sign.md#comment": (f"{INTEGRATION}/comments/", f"{INTEGRATION}/threads/", f"{INTEGRATION}/proposals/"),
     "review/who-signs.md": ("/approval-rules/", "/organisation/keywords/"),
     "review/inbox.md": ("/", "/notices/"),
+    "review/inbox.md#remind-the-signers": ("/reviews/",),
     "review/inbox.md#let-someone-sign-while-you-are-away": ("/account/away/",),
     "review/confirm.md": (f"{INTEGRATION}/confirm/", "/organisation/review-dates/"),
     "release/environments.md": ("/environments/",),

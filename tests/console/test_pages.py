@@ -40,6 +40,7 @@ FULL = [
     ("problems", {}, "?source=alerts", 10),
     ("problems", {}, "?source=ended-alerts", 10),
     ("problems", {}, "?source=left-out", 10),
+    ("open-reviews", {}, "", 15),
     ("change-sets", {}, "", 10),
     ("change-set-new", {}, "", 12),
     ("problems", {}, "?source=not-observed", 10),
