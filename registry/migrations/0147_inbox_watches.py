@@ -7,7 +7,7 @@ SELECT id, now(), '{}', true FROM registry_person WHERE is_active AND NOT is_mac
 
 
 class Migration(migrations.Migration):
-    dependencies = [("registry", "0145_override_extensions")]
+    dependencies = [("registry", "0146_search_grammar")]
 
     operations = [
         migrations.CreateModel(
