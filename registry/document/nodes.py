@@ -220,9 +220,9 @@ class Block:
         """Return the block whose repairs are offered while this one is open."""
         return None
 
-    def ask(self, row: Node, name: str, question: str, names: Names) -> str:
-        """Return the question in a blank cell of its table."""
-        return question
+    def name_blank(self, row: Node, name: str, blank: str, names: Names) -> str:
+        """Return the name of a blank cell of its table."""
+        return blank
 
     def asks_for_column(self, name: str, names: Names) -> bool:
         """Whether authors see a column that its table usually leaves out."""

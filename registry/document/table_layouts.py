@@ -6,48 +6,48 @@ from registry.design.definitions.layouts import is_positional
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.document.nodes import Node
 
-_HEADERS = {"name": "which header?", "value": ""}
-_POSITIONS = {"record_type": "", "name": "", "start": "where?", "length": "how long?"}
-QUESTIONS = {
-    "parties": {"role": "which side?", "system": "which system?", "team": "which team?", "contact": "whom to ask?"},
+_HEADERS = {"name": "name", "value": ""}
+_POSITIONS = {"record_type": "", "name": "", "start": "position", "length": "length"}
+BLANKS = {
+    "parties": {"role": "role", "system": "system", "team": "team", "contact": "contact"},
     "answers": {"about": "", "kind": ""},
-    "links": {"title": "title?", "kind": "", "url": "which URL?"},
-    "base_urls": {"environment": "where?", "url": "which URL?"},
+    "links": {"title": "title", "kind": "", "url": "URL"},
+    "base_urls": {"environment": "environment", "url": "URL"},
     "headers": _HEADERS,
     "message_headers": _HEADERS,
     "columns": {"name": "", "type": "", "required": "", "description": ""},
-    "errors": {"status": "status?", "code": "", "action": "what then?"},
+    "errors": {"status": "status", "code": "", "action": "action"},
     "topics": {
-        "name": "name?",
-        "partitions": "how many?",
-        "retention": "how long?",
-        "consumer_groups": "who reads?",
-        "producer": "who writes?",
-        "dead_letter": "which queue?",
+        "name": "name",
+        "partitions": "number",
+        "retention": "duration",
+        "consumer_groups": "consumer groups",
+        "producer": "producer",
+        "dead_letter": "queue name",
         "broker": "",
     },
-    "ordering": {"topic": "which topic?", "guarantee": "in order?", "scope": "", "notes": ""},
-    "steps": {"name": "which step?", "service": "who does it?", "compensation": ""},
-    "scenarios": {"title": "what happens?", "expected": "what follows?", "kind": "kind?"},
+    "ordering": {"topic": "topic", "guarantee": "guarantee", "scope": "", "notes": ""},
+    "steps": {"name": "name", "service": "service", "compensation": ""},
+    "scenarios": {"title": "title", "expected": "expected result", "kind": "kind"},
     "metrics": {
-        "name": "name?",
-        "type": "type?",
+        "name": "name",
+        "type": "type",
         "condition": "",
-        "threshold": "limit?",
+        "threshold": "threshold",
         "unit": "",
         "lasting": "",
         "severity": "",
     },
-    "sampling": {"environment": "where?", "percent": "how many?"},
-    "alert_routes": {"condition": "when?", "channel": "how?", "target": "to whom?", "escalation": ""},
+    "sampling": {"environment": "environment", "percent": "percentage"},
+    "alert_routes": {"condition": "condition", "channel": "channel", "target": "recipient", "escalation": ""},
 }
-"""By the list's name: its columns, each with the question of its blank. Other tables have a column for each field."""
+"""By the list's name: its columns, each with the name of its blank. Other tables have a column for each field."""
 
 
-def _get_questions(items: Node) -> Mapping[str, str]:
+def _get_blanks(items: Node) -> Mapping[str, str]:
     if items.spec.name == "columns" and items.parent and is_positional(items.parent.stored):
-        return _POSITIONS | QUESTIONS["columns"]
-    return QUESTIONS.get(items.spec.name) or {spec.name: "" for spec in get_column_specs(items.spec.inner)}
+        return _POSITIONS | BLANKS["columns"]
+    return BLANKS.get(items.spec.name) or {spec.name: "" for spec in get_column_specs(items.spec.inner)}
 
 
 def is_table(node: Node) -> bool:
@@ -56,14 +56,14 @@ def is_table(node: Node) -> bool:
 
 def list_columns(items: Node) -> list[Spec]:
     specs = {spec.name: spec for spec in get_column_specs(items.spec.inner)}
-    return [specs[name] for name in dict.fromkeys([*_get_questions(items), *specs])]
+    return [specs[name] for name in dict.fromkeys([*_get_blanks(items), *specs])]
 
 
 def is_in_use(items: Node, column: Spec) -> bool:
-    return column.name in _get_questions(items) or any(row[column.name].is_stated for row in items)
+    return column.name in _get_blanks(items) or any(row[column.name].is_stated for row in items)
 
 
-def get_question(items: Node, row: Node, column: Spec) -> str:
+def get_blank(items: Node, row: Node, column: Spec) -> str:
     if column.name == "threshold" and not row["condition"].is_stated:
         return ""
-    return _get_questions(items).get(column.name, "")
+    return _get_blanks(items).get(column.name, "")

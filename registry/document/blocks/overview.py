@@ -8,11 +8,11 @@ from registry.models import System
 
 
 class PartiesBlock(Block):
-    def ask(self, row: Node, name: str, question: str, names: Names) -> str:
+    def name_blank(self, row: Node, name: str, blank: str, names: Names) -> str:
         """Another company's system needs no team of ours."""
         if row.stored.system in names.external_systems:
-            return {"team": "", "company": "which company?"}.get(name, question)
-        return question
+            return {"team": "", "company": "company"}.get(name, blank)
+        return blank
 
     def asks_for_column(self, name: str, names: Names) -> bool:
         return name == "company" and bool(names.external_systems)

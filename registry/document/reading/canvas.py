@@ -23,22 +23,22 @@ class Canvas:
     focus: Node | None = None
     """The first control within the node that the form wants focused."""
 
-    def place(self, node: Node, question: str = "", derived: str = "") -> SafeString:
+    def place(self, node: Node, blank: str = "", derived: str = "") -> SafeString:
         """Draw a value or a table as the block's mode asks."""
         drawing, form = self.drawing, self.drawing.form
         self.placed.add(node)
         if table_layouts.is_table(node) and (form or drawing.view.is_editable or node.is_stated):
             self.tables.append(node)
-            return tables.draw_table(drawing, node, self.place, question)
+            return tables.draw_table(drawing, node, self.place, blank)
         if form and node.is_typed:
             if self.focus is None and form.focus and form.focus in node.walk_up():
                 self.focus = node
             if node.spec.suggestions:
                 self.option_kinds.add(node.spec.suggestions)
-            html = controls.draw_control(drawing, node, question, derived, has_focus=self.focus is node)
+            html = controls.draw_control(drawing, node, blank, derived, has_focus=self.focus is node)
         else:
-            html = values.draw_value(drawing, node, question, derived)
-        if question and values.count_blanks(html):
+            html = values.draw_value(drawing, node, blank, derived)
+        if blank and values.count_blanks(html):
             self.blank_addresses.add(node.address)
         return html
 

@@ -12,23 +12,23 @@ from registry.document.reading.field_descriptions import describe_custom_field, 
 from registry.document.text.visible_text import describe_invisible
 
 
-def draw_control(drawing: Drawing, node: Node, question: str, derived: str, *, has_focus: bool) -> SafeString:
+def draw_control(drawing: Drawing, node: Node, blank: str, derived: str, *, has_focus: bool) -> SafeString:
     return format_html(
         '<{0} class="slot" data-address="{1}"{2}>{3}</{0}>',
         "div" if node.spec.kind == "code" else "span",
         node.address,
         values.draw_field_attributes(drawing.view, node),
-        _draw_entry(drawing, node, question, derived, has_focus=has_focus),
+        _draw_entry(drawing, node, blank, derived, has_focus=has_focus),
     )
 
 
-def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, has_focus: bool) -> SafeString:
+def _draw_entry(drawing: Drawing, node: Node, blank: str, derived: str, *, has_focus: bool) -> SafeString:
     spec, names, address = node.spec, drawing.view.names, node.address
     text = names.write(node) if node.typed is None else node.typed
     custom_field = names.find_custom_field(node)
     description = describe_custom_field(node, custom_field) if custom_field else describe_field(node)
     classes = "entry"
-    if question and not text and not derived:
+    if blank and not text and not derived:
         classes += " is-blank"
     attributes: dict[str, str | bool] = {
         "class": classes,
@@ -41,8 +41,8 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, ha
         "autofocus": has_focus,
     }
     if "choices" in description:
-        return _draw_select(attributes, dict(description["choices"] + description.get("answers", [])), text, question)
-    attributes["placeholder"] = derived or question or False
+        return _draw_select(attributes, dict(description["choices"] + description.get("answers", [])), text, blank)
+    attributes["placeholder"] = derived or blank or False
     if spec.kind in ("prose", "code"):
         attributes["class"] = f"{classes} is-{spec.kind}"
         attributes["rows"] = str(min(max(text.count("\n") + 1, len(text) // 80 + 1), 20))
@@ -54,7 +54,7 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, ha
     else:
         if spec.suggestions:
             attributes["list"] = f"{drawing.id}-{spec.suggestions}"
-        attributes["size"] = str(min(max(len(text or derived or question or format_example(spec)), 3), 60))
+        attributes["size"] = str(min(max(len(text or derived or blank or format_example(spec)), 3), 60))
         control = format_html('<input type="text"{} value="{}">', flatatt(attributes), text)
     if spec.unit and not text.strip()[-1:].isalpha() and not text.endswith(("%", "”")):
         control += format_html('<span class="unit">\N{NO-BREAK SPACE}{}</span>', spec.unit)
@@ -63,9 +63,9 @@ def _draw_entry(drawing: Drawing, node: Node, question: str, derived: str, *, ha
     return control
 
 
-def _draw_select(attributes: dict[str, str | bool], choices: dict[str, str], text: str, question: str) -> SafeString:
+def _draw_select(attributes: dict[str, str | bool], choices: dict[str, str], text: str, blank: str) -> SafeString:
     """Text that is no choice stays until someone changes it."""
-    choices = {"": question or "—", **choices}
+    choices = {"": blank or "—", **choices}
     choices.setdefault(text, text)
     options = [(choice, " selected" if choice == text else "", label) for choice, label in choices.items()]
     return format_html(

@@ -18,8 +18,8 @@ DrawValue = Callable[[Node, str], SafeString]
 _ROW_BUTTONS = (("up", "up", "Move up"), ("down", "down", "Move down"), ("delete", "cross", "Delete"))
 
 
-def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: str = "") -> SafeString:
-    """`question` is that of the blank while the list is empty."""
+def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, blank: str = "") -> SafeString:
+    """`blank` names the first cell while the list is empty."""
     rows = list(items)
     if items.pattern == "answers" and drawing.form is None and drawing.view.before is None:
         # A program can save an answer beside its value. Only the value counts.
@@ -42,11 +42,11 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, question: s
     if is_edited:
         headings.append(("row-buttons", SafeString('<span class="visually-hidden">Actions</span>')))
     if items.children or drawing.form:
-        question = ""
+        blank = ""
     # The positions of a file's fields are read down their column.
     is_grid = items.spec.name == "columns"
     is_too_wide = len(classes_by_column) > MAX_COLUMNS and not is_grid
-    drawn_rows = [_draw_row(drawing, row, classes_by_column, draw_value, question) for row in rows]
+    drawn_rows = [_draw_row(drawing, row, classes_by_column, draw_value, blank) for row in rows]
     return format_html(
         '<div class="table-wrap {}" tabindex="0" role="group" aria-label="{}" data-address="{}" data-list="{}">'
         '<table class="table {}"><thead><tr>{}</tr></thead><tbody>{}</tbody></table></div>',
@@ -65,19 +65,19 @@ def _has_results(drawing: Drawing) -> bool:
 
 
 def _draw_row(
-    drawing: Drawing, row: Node, columns: dict[Spec, str], draw_value: DrawValue, list_question: str
+    drawing: Drawing, row: Node, columns: dict[Spec, str], draw_value: DrawValue, list_blank: str
 ) -> SafeString:
     items, is_new = row.parent, row.identity == NEW_ROW
     assert items is not None
     cells: list[tuple[str, str, str]] = []
     for column, classes in columns.items():
         if is_new:
-            question = "" if cells else list_question
+            blank = "" if cells else list_blank
         else:
-            question = table_layouts.get_question(items, row, column)
+            blank = table_layouts.get_blank(items, row, column)
             if drawing.asks:
-                question = drawing.node.block.ask(row, column.name, question, drawing.view.names)
-        cells.append((classes, column.label, draw_value(row[column.name], question)))
+                blank = drawing.node.block.name_blank(row, column.name, blank, drawing.view.names)
+        cells.append((classes, column.label, draw_value(row[column.name], blank)))
     if _has_results(drawing):
         cells.append(("", "Last result", "" if is_new else drawing.view.render_test_result(row.stored.title)))
     if drawing.form and not is_new:

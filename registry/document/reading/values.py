@@ -31,8 +31,8 @@ _LITERAL_FIELDS = (
 MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
 
 
-def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
-    """`question` makes a missing value a blank of a draft. `derived` is what applies while it is missing."""
+def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "") -> SafeString:
+    """In a draft, a missing value is drawn as the name `blank`. `derived` is what applies while it is missing."""
     view, address = drawing.view, node.address
     classes = f"value is-{node.spec.kind}"
     if node.change and node.is_value:
@@ -47,14 +47,14 @@ def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = 
         content = _draw_content(drawing, node)
     elif derived:
         content = escape(derived)
-    elif question and view.is_draft:
-        classes, content = "value is-blank", escape(question)
+    elif blank and view.is_draft:
+        classes, content = "value is-blank", escape(f"[{blank}]")
         if node.spec.kind in ("choice", "yesno"):
             classes += " has-choices"
     elif node.parent and node.parent.identity == NEW_ROW:
         classes, content = "value is-new", SafeString()
     else:
-        classes, content = "value not-stated", SafeString("not stated" if question else "—")
+        classes, content = "value not-stated", SafeString("not stated" if blank else "—")
     if node.spec.name in _LITERAL_FIELDS and node.stored:
         classes += " is-literal"
     element = "div" if node.spec.kind == "code" else "span"

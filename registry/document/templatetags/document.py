@@ -46,10 +46,10 @@ register.simple_tag(diagrams.render_diagram, name="diagram")
 
 
 @register.simple_tag(takes_context=True, name="value")
-def place_value(context: template.Context, node: Node, question: str = "", derived: str = "") -> SafeString:
-    """Draw a value or a table. With a question, it is a blank of the template."""
+def place_value(context: template.Context, node: Node, blank: str = "", derived: str = "") -> SafeString:
+    """Draw a value or a table. `blank` names a value that the template asks for, while it is missing."""
     canvas: Canvas = context["canvas"]
-    return canvas.place(node, question, derived)
+    return canvas.place(node, blank, derived)
 
 
 @register.simple_tag(takes_context=True, name="draw")

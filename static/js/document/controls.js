@@ -56,18 +56,18 @@ export const controls = {
     return new Map(choices).get(text) ?? text;
   },
 
-  build(description, question) {
+  build(description, blank) {
     const { kind, choices, answers = [], language } = description;
     if (choices) {
-      const options = [["", question || "—"], ...choices, ...answers].map(
+      const options = [["", blank || "—"], ...choices, ...answers].map(
         ([choice, label]) => new Option(label, choice),
       );
       return this.create("select", { className: "entry" }, ...options);
     }
     if (kind !== "prose" && kind !== "code") {
-      return this.create("input", { type: "text", className: "entry", placeholder: question });
+      return this.create("input", { type: "text", className: "entry", placeholder: blank });
     }
-    const textarea = this.create("textarea", { className: `entry is-${kind}`, placeholder: question, rows: 1 });
+    const textarea = this.create("textarea", { className: `entry is-${kind}`, placeholder: blank, rows: 1 });
     if (language === "markdown") textarea.dataset.prose = "";
     else if (language) textarea.dataset.language = language;
     return textarea;

@@ -51,8 +51,8 @@ export const fields = {
   insertEntry(value) {
     const description = controls.describe(value);
     const unit = description.unit ?? "";
-    const isQuestion = !value.dataset.text && !value.matches(".not-stated");
-    const entry = controls.build(description, isQuestion ? value.textContent.trim() : "");
+    const isBlank = !value.dataset.text && !value.matches(".not-stated");
+    const entry = controls.build(description, isBlank ? value.textContent.trim() : "");
     entry.setAttribute("aria-description", description.help ?? "");
     value.querySelector(".value-link")?.remove();
     value.field.content = [...value.childNodes];
