@@ -39,7 +39,7 @@ COMMON_KINDS = ("rest", "grpc", "events", "webhooks", "files", "two-way", "compl
 WRITERS = [
     ("", "Choose…"),
     ("consumer", "The consumer uploads it"),
-    ("provider", "The provider; the consumer fetches it"),
+    ("provider", "The provider writes it, and the consumer downloads it"),
 ]
 CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
 
@@ -52,15 +52,20 @@ class NewIntegrationForm(forms.Form):
     """Who calls whom, and how. The service decides what is required, because that depends on the kind."""
 
     consumer = _build_text_field(
-        "Consumer", "Calls, reads events, or connects to the folder.", list="systems", placeholder="e.g. Web shop"
+        "Consumer",
+        "The system that makes the calls, receives the events, or connects to the file server.",
+        list="systems",
+        placeholder="e.g. Web shop",
     )
     provider = _build_text_field(
-        "Provider", "Answers, publishes, or has the folder.", list="systems", placeholder="e.g. Payments"
+        "Provider",
+        "The system that answers the calls, sends the events, or runs the file server.",
+        list="systems",
+        placeholder="e.g. Payments",
     )
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
-        "When you work alone, a new system without a team gets the other side's.",
         list="teams",
         placeholder="If the system is new",
     )
@@ -84,6 +89,8 @@ class NewIntegrationForm(forms.Form):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.auto_id = "%s"
+        if Organisation.load_review_mode() == ReviewMode.ALONE:
+            self.fields["provider_team"].help_text = "Leave it empty to use the consumer's team."
         self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
 
 

@@ -240,7 +240,7 @@ SYSTEMS = Listing(
     filters=("q", "team"),
     columns=(
         Column("team", "Team"),
-        Column("description", "Type"),
+        Column("description", "Description"),
         Column("provides", "Provider in", is_number=True),
         Column("consumes", "Consumer in", is_number=True),
         Column("tokens", "Tokens", is_number=True),

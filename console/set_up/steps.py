@@ -42,20 +42,20 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
         ),
         Step(
             "Connect telemetry",
-            "See what runs without a design, and what differs from one.",
+            "Compare real traffic with your designs.",
             reverse("connections") + "#telemetry",
             TelemetryServer.objects.exists(),
         ),
         Step(
             "Set up alerts",
-            "Signed alerts page nobody until then.",
+            "Load the alerts of your designs into Prometheus.",
             reverse("alerts-set-up"),
             Alertmanager.objects.exists(),
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]
     is_alone = Organisation.load_review_mode() == ReviewMode.ALONE
-    if has_colleagues or not is_alone:
-        explanation = "Until then, versions are marked as approved alone."
-        steps.insert(2, Step("Review with a second person", explanation, reverse("approval-rules"), not is_alone))
+    if has_colleagues:
+        explanation = "Otherwise, authors approve their own designs."
+        steps.insert(2, Step("Require a second signature", explanation, reverse("approval-rules"), not is_alone))
     return [] if all(step.is_done for step in steps) else steps

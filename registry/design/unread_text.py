@@ -107,7 +107,10 @@ def _split_sentences(text: str) -> Iterator[str]:
 
 def _remove_markup(text: str) -> str:
     cells = (cell.strip(" -•#") for cell in re.sub(r"~~[^~|]*~~|[*`\\]", "", text).split("|"))
-    return ": ".join(filter(None, cells))
+    filled_cells = list(filter(None, cells))
+    if len(filled_cells) > 3:
+        return " | ".join(filled_cells)
+    return ": ".join(filled_cells)
 
 
 def _to_letters(text: str) -> str:

@@ -134,7 +134,7 @@ def _render_placeholder(text: str, at: datetime, count: int) -> str:
     if _NUMBERS.fullmatch(name):
         digits = re.search(r"\d+", form)
         return str(count).zfill(min(int(digits[0]), 20) if digits else 1)
-    return name
+    return "{" + name + "}"
 
 
 def _render_directive(directive: str, at: datetime) -> str:

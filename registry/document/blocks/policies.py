@@ -48,7 +48,7 @@ class PolicyBlock(Block):
                 phrases.append(f"{node[name].label.lower()} {node[name].spec.format_value(fallback).lower()}")
         if not phrases:
             return ""
-        return f"Without a value here, the SDKs use their own: {'; '.join(phrases)}."
+        return f"If left blank, the SDKs use these defaults: {'; '.join(phrases)}."
 
 
 class BackoffBlock(Block):
@@ -123,7 +123,7 @@ class TimeoutsBlock(PolicyBlock):
 
     def describe_fallbacks(self, node: Node) -> str:
         sentence = super().describe_fallbacks(node)
-        return sentence and f"{sentence} In the mode “signed”, the service keeps its own instead."
+        return sentence and f"{sentence} A service that starts its SDK with mode=signed keeps its own timeouts."
 
 
 class OperationSettingsBlock(PolicyBlock):

@@ -102,9 +102,11 @@ def routing_examples(definition: Definition) -> tuple[list[str], list[str]]:
 
 @register.filter
 def file_names(pattern: str) -> list[str]:
-    """Return example file names for a pattern, or none if the pattern is invalid or has no placeholders."""
+    """Return example file names for a pattern, or none if the pattern is invalid or has no known placeholder."""
     parsed = files.read(pattern)
-    return files.list_examples(pattern, timezone.now()) if parsed.varies and not parsed.problems else []
+    if parsed.problems:
+        return []
+    return [name for name in files.list_examples(pattern, timezone.now()) if name != pattern]
 
 
 @register.filter

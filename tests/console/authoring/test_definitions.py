@@ -100,7 +100,7 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
                   "delimiter": "tab", "schedule": "30 2 * * * Europe/Amsterdam"}  # fmt: skip
     write({"protocol": "file", "definition": definition})
     page_text = read(browser)
-    assert "Such as settlement-0001.csv and settlement-0002.csv" in page_text
+    assert "For example: settlement-0001.csv and settlement-0002.csv" in page_text
     assert "Format CSV" in page_text
     assert "File encoding UTF-8 Delimiter Tab" in page_text
     assert "30 2 * * * Europe/Amsterdam At 02:30, every day" in page_text

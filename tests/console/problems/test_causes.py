@@ -32,11 +32,10 @@ def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
 
 def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(chains, paul, mallory):
     for page in (sign_in(paul).get("/problems/"), sign_in(mallory).get("/problems/?team=payments")):
-        assert (
-            f"For Payments, most urgent first {PAYMENTS} Start with “Orders to payments”, which has 1 of them."
-            in text(page)
+        assert f"Integrations of Payments {PAYMENTS} Start with “Orders to payments”, which has 1 of them." in text(
+            page
         )
-        assert f"For others {BANK}" in text(page)
+        assert f"Integrations of other teams {BANK}" in text(page)
 
 
 def test_a_team_gets_the_advice_for_its_own_record(chains, paul):

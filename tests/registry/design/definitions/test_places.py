@@ -69,7 +69,7 @@ def test_headers_exchange_needs_a_valid_x_match() -> None:
     ("pattern", "names"),
     [
         ("settlement-{date}.csv", ["settlement-2026-11-24.csv", "settlement-2026-11-25.csv"]),
-        ("PRICAT_{supplier}_{run}.edi", ["PRICAT_supplier_1.edi", "PRICAT_supplier_2.edi"]),
+        ("PRICAT_{supplier}_{run}.edi", ["PRICAT_{supplier}_1.edi", "PRICAT_{supplier}_2.edi"]),
         ("%Y%m%d-x.csv.gz", ["20261124-x.csv.gz", "20261125-x.csv.gz"]),
         ("{yyyyMMdd}_{HHmmss}.xml", ["20261124_142000.xml", "20261125_142000.xml"]),
         ("{date:%d.%m.%Y}.txt", ["24.11.2026.txt", "25.11.2026.txt"]),
