@@ -17,7 +17,7 @@ from console.requests import PageRequest, View
 from console.set_up.organisation import set_up_with_first_account
 from registry.access import permissions
 from registry.models import Person, SignIn
-from registry.services.accounts import links, passwords
+from registry.services.accounts import links, passwords, people
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed
 
@@ -59,7 +59,11 @@ def accept_with_single_sign_on(request: PageRequest, owner: Person, token: str) 
 
 
 def _handle_password(request: PageRequest, owner: Person, token: str) -> HttpResponse:
-    context = {"person": owner, "provider": session.get_provider_name()}
+    context = {
+        "person": owner,
+        "provider": session.get_provider_name(),
+        "needs_group": people.returns_only_with_group(owner),
+    }
 
     def submit(cleaned: FormData) -> HttpResponse:
         session.begin(request, passwords.accept_invitation(token, cleaned["new_password"]), SignIn.Method.PASSWORD)

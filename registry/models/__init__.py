@@ -2,7 +2,7 @@
 
 from .accounts.access import AccessPolicy
 from .accounts.people import Membership, Person, Team, filter_acting, filter_by_permission
-from .accounts.sign_in import AuthenticatorApp, Passkey, ProviderAnswer, RecoveryCode, SignIn
+from .accounts.sign_in import AuthenticatorApp, FormerIdentity, Passkey, ProviderAnswer, RecoveryCode, SignIn
 from .audit import ChainCheckpoint, ChainHead, Event
 from .authoring.attachments import AttachedFile
 from .authoring.descriptions import Description, FollowedSource, ReferenceEntry

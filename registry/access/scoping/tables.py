@@ -126,6 +126,7 @@ CONDITIONS = {
     "registry_listpreference": "person_id = {person}",
     "registry_notice": _NOTICE,
     "registry_token": "person_id = {person}",
+    "registry_formeridentity": "person_id = {person}",
     "registry_upload": "person_id = {person}",
     **dict.fromkeys(
         ("registry_authenticatorapp", "registry_passkey", "registry_recoverycode", "registry_signin"),

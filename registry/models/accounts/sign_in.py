@@ -86,3 +86,16 @@ class ProviderAnswer(models.Model):
 
     def __str__(self) -> str:
         return self.name or self.subject
+
+
+class FormerIdentity(models.Model):
+    """A link to single sign-on that was removed. It lets nobody in, and keeps its identity from a second account."""
+
+    person = models.ForeignKey("registry.Person", on_delete=models.CASCADE, related_name="former_identities")
+    provider = models.TextField()
+    uid = models.TextField()
+    needs_group = models.BooleanField()
+    """Whether the account only exists because its person was in a mapped group."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("provider", "uid", "person"), name="former_identity_once"),)

@@ -120,6 +120,8 @@ def reset(token: str, new_password: str) -> Person:
 def accept_invitation(token: str, new_password: str) -> Person:
     require_local_sign_in()
     person = links.INVITATION.find_owner(token, lock=True)
+    if people.returns_only_with_group(person):
+        raise NotAllowed("This account only allows single sign-on.", f"Continue with {settings.OIDC_NAME}.")
     _replace(person, new_password)
     events.record("person.invitation_accepted", by=person, subject=f"person/{person}")
     return person

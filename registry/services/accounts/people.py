@@ -11,7 +11,7 @@ from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 from django.db.models import Q
 
-from registry.access import permissions
+from registry.access import permissions, scoping
 from registry.design.record.findings import Problem
 from registry.models import Membership, Person, Team
 from registry.services import locks, obstacles
@@ -219,10 +219,19 @@ def remove_credentials(person: Person, *, keeps_second_factors: bool = False) ->
     person.set_unusable_password()
     person.must_change_password = False
     person.save(update_fields=("password", "must_change_password"))
-    SocialAccount.objects.filter(user=person).delete()
+    for link in SocialAccount.objects.filter(user=person):
+        terms = {"needs_group": bool(link.extra_data.get("needs_group"))}
+        person.former_identities.get_or_create(provider=link.provider, uid=link.uid, defaults=terms)
+        link.delete()
     if not keeps_second_factors:
         second_factors.remove_all(person)
     sessions.end_all(person)
+
+
+def returns_only_with_group(person: Person) -> bool:
+    """Whether a group at the provider gave the user their account, before their link to it was removed."""
+    with scoping.lift_limits():
+        return bool(settings.OIDC_ISSUER) and person.former_identities.filter(needs_group=True).exists()
 
 
 def _can_administer(access: Access) -> bool:

@@ -7,15 +7,19 @@ from typing import Any
 
 from allauth.socialaccount.models import SocialAccount
 from django.conf import settings
+from django.contrib.auth.hashers import UNUSABLE_PASSWORD_PREFIX
 from django.db import transaction
+from django.db.models import Q
 from django.utils import timezone
 
-from registry.models import Person
+from registry.access import scoping
+from registry.models import FormerIdentity, Person
 from registry.services import locks
 from registry.services.accounts import links, mails, people, provider_answers
 from registry.services.accounts.identities import Identity
 from registry.services.accounts.people import ADMINISTRATORS, Access
 from registry.services.audit import events, person_changes
+from registry.services.validation import is_storable
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
@@ -105,10 +109,13 @@ def _require_new_sign_in(identity: Identity, notes: list[str]) -> dict[str, Any]
 
 def _authenticate(identity: Identity, notes: list[str]) -> Person:
     with transaction.atomic():
-        account = SocialAccount.objects.filter(**identity.key).first()
+        accounts = SocialAccount.objects.filter(**identity.key)
+        owners = locks.lock_people(accounts.values_list("user", flat=True))
+        # The link may have been removed while this waited for the lock.
+        account = accounts.filter(user__in=owners).first()
         if account is None:
             return _create(identity, notes)
-        person = locks.lock_people([account.user_id])[account.user_id]
+        person = owners[account.user_id]
         if not person.is_active:
             raise NotAllowed("This account is deactivated.", "Ask an administrator.")
         if changes := _follow_provider(person, identity, notes):
@@ -122,7 +129,11 @@ def _authenticate(identity: Identity, notes: list[str]) -> Person:
 
 def _connect(person: Person, identity: Identity, notes: list[str]) -> Person:
     people.remove_credentials(person, keeps_second_factors=signs_with_second_factor())
-    _, is_new = SocialAccount.objects.get_or_create(**identity.key, defaults={"user": person})
+    needs_group = people.returns_only_with_group(person)
+    if needs_group:
+        _require_admission(identity, notes)
+    link = {"user": person, "extra_data": {"needs_group": needs_group}}
+    _, is_new = SocialAccount.objects.get_or_create(**identity.key, defaults=link)
     if not is_new:
         raise Conflict("This identity already belongs to another account.", "Sign in with it, or ask an administrator.")
     # Before the address follows the provider, so that the account's owner gets the notice.
@@ -134,6 +145,7 @@ def _connect(person: Person, identity: Identity, notes: list[str]) -> Person:
 
 
 def _create(identity: Identity, notes: list[str]) -> Person:
+    _refuse_second_account(identity, notes)
     _require_admission(identity, notes)
     if Person.objects.filter(username__iexact=identity.username).exists():
         raise NotAllowed(
@@ -155,6 +167,27 @@ def _create(identity: Identity, notes: list[str]) -> Person:
     events.record("person.added", by=None, subject=f"person/{person}", data=data)
     _record_sign_in(person)
     return person
+
+
+def _refuse_second_account(identity: Identity, notes: list[str]) -> None:
+    """An address proves nothing, so it never opens an account. It is enough to hold back a second one."""
+    is_unlinked = ~Q(pk__in=SocialAccount.objects.values("user"))
+    is_locked_out = Q(is_active=False) | (Q(password__startswith=UNUSABLE_PASSWORD_PREFIX) & is_unlinked)
+    is_same_person = Q(pk__in=FormerIdentity.objects.filter(**identity.key).values("person"))
+    for address in {identity.get_text("email"), identity.username}:
+        if address and is_storable(address):
+            is_same_person |= Q(email__iexact=address) & is_locked_out
+    with scoping.lift_limits():
+        person = Person.objects.filter(is_same_person, is_machine=False).order_by("-is_active", "pk").first()
+    if person is None:
+        return
+    notes.append(f"The account {person} has this address, or had this identity.")
+    if not person.is_active:
+        raise NotAllowed("This account is deactivated.", "Ask an administrator.")
+    raise NotAllowed(
+        "Your account isn't connected to single sign-on.",
+        "Open your invitation, or ask an administrator for a new one.",
+    )
 
 
 def _record_sign_in(person: Person) -> None:
