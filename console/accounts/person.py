@@ -6,7 +6,6 @@ from functools import partial
 from typing import Any
 
 from django.contrib import messages
-from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect
@@ -15,7 +14,7 @@ from console.accounts import people_forms
 from console.accounts.endings import ENDINGS, Ending
 from console.accounts.people import describe_invitation, select_with_sign_in_methods
 from console.current_user import get_user
-from console.forms import form_pages
+from console.forms import edit_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
@@ -45,7 +44,6 @@ def show(request: PageRequest, key: int) -> HttpResponse:
     person = get_object_or_404(select_with_sign_in_methods(), pk=key)
     is_invited = person.email and not (person.is_machine or person.is_superuser or people.is_set_up(person))
 
-    @transaction.atomic
     def submit(cleaned: FormData) -> HttpResponse:
         people.change_access(person, people_forms.parse_access(cleaned), by=by)
         if is_invited:
@@ -56,8 +54,16 @@ def show(request: PageRequest, key: int) -> HttpResponse:
         return redirect("person", key)
 
     form_class = people_forms.InvitedPersonForm if is_invited else people_forms.AccessForm
-    form = partial(form_class, initial=people_forms.build_initial(person))
-    return form_pages.handle(request, "console/accounts/person.html", form, submit, partial(_build_context, person, by))
+    return edit_pages.handle(
+        request,
+        "console/accounts/person.html",
+        form_class,
+        submit,
+        partial(_build_context, person, by),
+        row=person,
+        build_initial=people_forms.build_initial,
+        lock=lambda _: people.lock_person(person, by=by),
+    )
 
 
 def _build_context(person: Person, by: Person) -> dict[str, Any]:

@@ -5,7 +5,6 @@ from typing import Any
 
 from django import forms
 from django.contrib import messages
-from django.db import transaction
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
@@ -13,7 +12,7 @@ from django.urls import reverse
 from console.accounts.people_forms import ProfileForm
 from console.accounts.sign_in_forms import NewPasswordForm
 from console.current_user import get_user
-from console.forms import form_pages
+from console.forms import edit_pages, form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
@@ -34,11 +33,9 @@ class GrantsForm(forms.Form):
     is_superuser = forms.BooleanField(label="Superuser", required=False, help_text="Can take over any account.")
     is_staff = forms.BooleanField(label="Staff", required=False, help_text="Can open /admin/.")
 
-    def __init__(self, sent: QueryDict | None, *, person: Person) -> None:
-        granted = list(person.user_permissions.all())
-        flags = {"is_superuser": person.is_superuser, "is_staff": person.is_staff}
-        super().__init__(sent, initial={**flags, "codenames": [permission.codename for permission in granted]})
-        offered = (*grants.select_useful_permissions(), *granted)
+    def __init__(self, sent: QueryDict | None, *, initial: FormData, person: Person) -> None:
+        super().__init__(sent, initial=initial)
+        offered = (*grants.select_useful_permissions(), *person.user_permissions.all())
         choices = {permission.codename: grants.describe_permission(permission) for permission in offered}
         self.fields["codenames"] = forms.MultipleChoiceField(
             label="Direct permissions", choices=choices.items(), required=False, widget=forms.CheckboxSelectMultiple
@@ -48,16 +45,23 @@ class GrantsForm(forms.Form):
 def correct(request: PageRequest, key: int) -> HttpResponse:
     person, by = _find_person(request, key), get_user(request)
 
-    @transaction.atomic
     def submit(cleaned: FormData) -> HttpResponse:
         grants.change_username(person, cleaned["username"], by=by)
         people.change_profile(person, name=cleaned["name"], email=cleaned["email"], by=by)
         return _confirm(request, key, "The account is corrected.")
 
-    initial = {"name": person.get_full_name(), "email": person.email, "username": person.username}
     lead = "The old and the new address are told. Signatures keep the name that they were given with."
     context = partial(_build_context, person, "Correct the account", lead)
-    return form_pages.handle(request, form_pages.TEMPLATE, partial(CorrectionForm, initial=initial), submit, context)
+    return edit_pages.handle(
+        request,
+        form_pages.TEMPLATE,
+        CorrectionForm,
+        submit,
+        context,
+        row=person,
+        build_initial=_describe_profile,
+        lock=lambda _: people.lock_person(person, by=by),
+    )
 
 
 def grant(request: PageRequest, key: int) -> HttpResponse:
@@ -69,7 +73,16 @@ def grant(request: PageRequest, key: int) -> HttpResponse:
         return _confirm(request, key, "The rights are saved.")
 
     context = partial(_build_context, person, "Rights beside the roles", "Prefer a role where one fits.")
-    return form_pages.handle(request, form_pages.TEMPLATE, partial(GrantsForm, person=person), submit, context)
+    return edit_pages.handle(
+        request,
+        form_pages.TEMPLATE,
+        partial(GrantsForm, person=person),
+        submit,
+        context,
+        row=person,
+        build_initial=_describe_grants,
+        lock=lambda _: people.lock_person(person, by=get_user(request)),
+    )
 
 
 def set_password(request: PageRequest, key: int) -> HttpResponse:
@@ -82,6 +95,15 @@ def set_password(request: PageRequest, key: int) -> HttpResponse:
     lead = "This ends their sessions. They have to replace the password at their next sign-in."
     context = partial(_build_context, person, "Set a temporary password", lead)
     return form_pages.handle(request, form_pages.TEMPLATE, NewPasswordForm, submit, context)
+
+
+def _describe_profile(person: Person) -> FormData:
+    return {"name": person.get_full_name(), "email": person.email, "username": person.username}
+
+
+def _describe_grants(person: Person) -> FormData:
+    granted = grants.load(person)
+    return {"is_superuser": granted.is_superuser, "is_staff": granted.is_staff, "codenames": sorted(granted.codenames)}
 
 
 def _find_person(request: PageRequest, key: int) -> Person:

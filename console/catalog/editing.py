@@ -12,12 +12,13 @@ from django.urls import reverse
 
 from console.catalog.forms import EnvironmentForm, SystemForm, TeamForm
 from console.current_user import get_user
-from console.forms import deletion_page, form_pages
+from console.forms import deletion_page, edit_pages, form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, System, Team
+from registry.services import locks
 from registry.services.catalog import entries, removal
 from registry.services.deletion_plans import DeletionPlan
 from registry.support.errors import Invalid, NotAllowed
@@ -79,8 +80,8 @@ def _edit(
     instance: Any = get_object_or_404(model._default_manager.all(), slug=slug) if slug else None
     noun = model.__name__.lower()
 
-    def build_form(posted: QueryDict | None) -> forms.Form:
-        form: forms.Form = form_type(posted, initial=form_type.build_initial(instance) if instance else None)
+    def build_form(posted: QueryDict | None, initial: FormData | None = None) -> forms.Form:
+        form: forms.Form = form_type(posted, initial=initial)
         form.fields["slug"].disabled = instance is not None
         form.fields["slug"].required = instance is not None
         return form
@@ -101,7 +102,29 @@ def _edit(
         "cancel_url": reverse(noun, args=[slug]) if instance else "",
         "links": [Link("Delete…", reverse(f"{noun}-delete", args=[slug]))] if instance else [],
     }
-    return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)
+    if instance is None:
+        return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)
+    return edit_pages.handle(
+        request,
+        form_pages.TEMPLATE,
+        build_form,
+        submit,
+        lambda: context,
+        row=instance,
+        build_initial=form_type.build_initial,
+        lock=lambda cleaned: _lock(instance, cleaned),
+    )
+
+
+def _lock(entry: Model, cleaned: FormData) -> Model:
+    """Take the locks of the entry's service, in its order."""
+    rows = type(entry)._default_manager.select_for_update(no_key=True)
+    if isinstance(entry, Environment):
+        list(rows.order_by("pk"))
+    current = get_object_or_404(rows, pk=entry.pk)
+    if isinstance(current, Team):
+        locks.lock_members(current, joining=[*cleaned["leads"], *cleaned["members"]])
+    return current
 
 
 def _refuse_namesake(model: type[Model], name: str, slug: str) -> None:

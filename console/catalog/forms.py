@@ -123,7 +123,7 @@ class TeamForm(forms.Form):
 
     @staticmethod
     def build_initial(team: Team) -> dict[str, Any]:
-        memberships = list(Membership.objects.filter(team=team))
+        memberships = list(Membership.objects.filter(team=team).order_by("person_id"))
         names = ("name", "slug", "contact", "is_platform", "is_privacy", "is_security")
         return {name: getattr(team, name) for name in names} | {
             "leads": [membership.person_id for membership in memberships if membership.is_lead],

@@ -1,7 +1,5 @@
 """Webhooks, which only administrators can change, with their events and deliveries."""
 
-import functools
-
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
@@ -10,7 +8,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
-from console.forms import form_pages
+from console.forms import edit_pages, form_pages
 from console.forms.form_pages import FormData, Link
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
@@ -34,14 +32,25 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         messages.success(request, f"{saved.name} is saved.")
         return redirect("webhook", saved.pk)
 
-    form = functools.partial(WebhookForm, initial=WebhookForm.build_initial(existing) if existing else None)
     context = {
         "title": f"Edit {existing.name}" if existing else "New webhook",
         "crumb": Link("Connections", reverse("connections", fragment="webhooks")),
         "cancel_url": reverse("webhook", args=[key]) if existing else "",
     }
     template = "console/notifications/webhooks/edit.html"
-    return form_pages.handle(request, template, form, submit, lambda: context, catch=Invalid)
+    if existing is None:
+        return form_pages.handle(request, template, WebhookForm, submit, lambda: context, catch=Invalid)
+    return edit_pages.handle(
+        request,
+        template,
+        WebhookForm,
+        submit,
+        lambda: context,
+        row=existing,
+        build_initial=WebhookForm.build_initial,
+        lock=lambda _: get_object_or_404(Webhook.objects.select_for_update(no_key=True), pk=key),
+        catch=Invalid,
+    )
 
 
 def webhook(request: PageRequest, key: int) -> HttpResponse:

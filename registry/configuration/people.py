@@ -10,6 +10,7 @@ from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, refuse
 from registry.configuration.validation import suggest
 from registry.models import Person
+from registry.services import locks
 from registry.services.accounts import machines, people
 
 
@@ -81,6 +82,8 @@ class People(Resource[Person]):
         is_external = arguments["is_external"]
         if row is None:
             return Saved(_create(arguments, people.Access(roles, is_external=is_external), by=by))
+        # Its teams are written again, so a removal must not happen in between.
+        locks.lock_people([row.pk, by.pk])
         before = people.get_access(row)
         if (access := people.Access(roles, before.teams, before.leads, is_external)) != before:
             people.change_access(row, access, by=by)

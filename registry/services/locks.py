@@ -57,6 +57,11 @@ def lock_people(keys: Iterable[int]) -> dict[int, Person]:
     return {person.pk: person for person in people}
 
 
+def lock_members(team: Team, *, joining: Iterable[Person]) -> None:
+    """A person's page removes a membership under the lock of the person, not of the team."""
+    lock_people([*team.memberships.values_list("person", flat=True), *(person.pk for person in joining)])
+
+
 def lock_signer(by: Person) -> Person:
     """Return the locked user. Also locks all users for whom they may sign, so that these permissions can't change."""
     holders = Delegation.objects.filter(delegate=by, revoked_at__isnull=True).values_list("holder", flat=True)

@@ -80,6 +80,11 @@ def form(page: Any, name: str = "") -> dict[str, str]:
     return {key: value for key, value in parser.sent.items() if key != "csrfmiddlewaretoken"}
 
 
+def edit(client: Client, url: str, fields: dict[str, Any], **options: Any) -> Any:
+    """Open a form that refuses older tabs, and save it with only these values."""
+    return client.post(url, fields | {"etag": form(client.get(url))["etag"]}, **options)
+
+
 def read_fragment_form(fragment: str) -> dict[str, str]:
     """Return the values of the controls in an HTML fragment."""
     parser = _FormParser("piece")

@@ -11,7 +11,7 @@ from registry.services.review import reviews
 from registry.support.errors import Conflict, Invalid
 from tests.access import company
 from tests.change_sets import steps
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import edit, sign_in, text
 from tests.console.document.blocks import SLUG, load_revision
 
 
@@ -33,7 +33,7 @@ def test_the_catalog_refuses_the_text_and_markers(catalog, ada, withhold, typed)
 def test_a_new_username_refuses_it_beside_its_field(ada, withhold):
     Person.objects.filter(pk=ada.pk).update(is_staff=True, is_superuser=True)
     withhold("Northwind")
-    page = sign_in(ada).post(f"/people/{ada.pk}/correct/", {"username": "northwind"})
+    page = edit(sign_in(ada), f"/people/{ada.pk}/correct/", {"username": "northwind"})
     assert "text that was withheld" in page.context["form"].errors["username"][0]
 
 
@@ -50,7 +50,7 @@ def test_a_row_that_has_it_is_listed_and_saved_unchanged(stored_earlier, ada):
     client, url = sign_in(ada), "/systems/northwind-edi/edit/"
     assert "Teams (1): Partners Systems (2): EDI and Old" in text(client.get("/withheld/"))
     assert "Invoices Northwind." in client.get(url).text
-    client.post(url, {"slug": "northwind-edi", "name": "EDI", "vendor": "Acme", "description": "Invoices Northwind."})
+    edit(client, url, {"slug": "northwind-edi", "name": "EDI", "vendor": "Acme", "description": "Invoices Northwind."})
     assert System.objects.get(vendor="Acme").description == "Invoices Northwind."
     assert "northwind" not in client.get("/trail/").text.lower()
 

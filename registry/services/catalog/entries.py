@@ -264,6 +264,8 @@ def _save(model: type[Row], slug: str, fields: dict[str, Any]) -> tuple[Row, dic
 def _replace_people(
     team: Team, leads: Iterable[Person] | None, members: Iterable[Person] | None, *, by: Person
 ) -> tuple[list[str], list[str]]:
+    leads, members = (None if people is None else list(people) for people in (leads, members))
+    locks.lock_members(team, joining=[*(leads or ()), *(members or ())])
     old_people = {membership.person: membership.is_lead for membership in team.memberships.select_related("person")}
     new_people = dict.fromkeys(
         (person for person, lead in old_people.items() if not lead) if members is None else members, False
@@ -271,7 +273,6 @@ def _replace_people(
     new_people |= dict.fromkeys(
         (person for person, lead in old_people.items() if lead) if leads is None else leads, True
     )
-    locks.lock_people(person.pk for person in {*old_people, *new_people})
     with person_changes.record({*old_people, *new_people}, by=by):
         team.memberships.all().delete()
         Membership.objects.bulk_create(

@@ -12,7 +12,7 @@ from registry.services.accounts import single_sign_on
 from registry.services.accounts.identities import Identity
 from tests.access.sequences.model import ROLES, TEAMS, Account
 from tests.console.accounts.steps import NEW_PASSWORD_FORM, get_mailed_link
-from tests.console.browsing import sign_in
+from tests.console.browsing import edit, sign_in
 
 OIDC_GROUPS = {"board": ["role:approvers"], "audit": ["role:auditors"], "guests": ["external"]}
 JSON = "application/json"
@@ -44,7 +44,8 @@ class Steps:
 
     def save_access(self, account):
         fields = {"roles": sorted(account.roles), "teams": sorted(account.teams), "leads": sorted(account.leads)}
-        self.post(account, "", fields | ({"is_external": "on"} if account.is_external else {}))
+        flags = {"is_external": "on"} if account.is_external else {}
+        assert edit(self.console, f"/people/{load_person(account).pk}/", fields | flags).status_code == 302
 
     def toggle_role(self, account):
         account.set_roles(account.roles ^ {self.random.choice([*ROLES, *sorted(account.roles)])})

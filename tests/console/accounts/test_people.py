@@ -23,7 +23,7 @@ from tests.console.accounts.steps import (
     list_person_events,
     submit_password,
 )
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import edit, sign_in, text
 from tests.queries import QueryLimit
 
 pytestmark = pytest.mark.quick
@@ -71,7 +71,7 @@ def test_only_administrators_manage_people(ann, zoe):
 
 def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
     for _ in range(2):
-        sign_in(ada).post(f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
+        edit(sign_in(ada), f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
     change, _joining = Event.objects.filter(kind="person.changed", subject="person/cora")
     data = change.details
     assert (data["before"]["leads"], data["after"]["leads"], data["after"]["groups"]) == (
@@ -84,20 +84,16 @@ def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
 def test_many_teams_are_entered_by_name(ada, ann):
     Team.objects.bulk_create(Team(slug=f"t{number}", name="Team") for number in range(people_forms.MAX_CHECKBOXES + 1))
     client = sign_in(ada)
-    assert client.post(f"/people/{ann.pk}/", {"teams": "t1, nope"}).status_code == 400
-    client.post(f"/people/{ann.pk}/", {"teams": "T2,t1"})
+    assert edit(client, f"/people/{ann.pk}/", {"teams": "t1, nope"}).status_code == 400
+    edit(client, f"/people/{ann.pk}/", {"teams": "T2,t1"})
     assert client.get(f"/people/{ann.pk}/").context["form"]["teams"].value() == "t1, t2"
 
 
 def test_administrators_cannot_lock_themselves_out(ada):
     client = sign_in(ada)
-    assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("", "active/", "invite/")] == [
-        400,
-        403,
-        403,
-    ]
-    for fields in ({"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
-        assert client.post(f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400
+    assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("active/", "invite/")] == [403, 403]
+    for fields in ({"roles": []}, {"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
+        assert edit(client, f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400
     assert client.get("/people/invite/").status_code == 200
 
 
@@ -147,11 +143,11 @@ def test_a_mistyped_invitation_is_corrected_until_it_is_accepted(client, ada, an
     browser = sign_in(ada)
     browser.post("/people/invite/", NINA | {"email": "nina@exmaple.com"})
     stray_link, page = get_mailed_link(), f"/people/{Person.objects.get(username='nina').pk}/"
-    assert "already has this address" in text(browser.post(page, NINA | {"email": ann.email}))
-    assert "on its way to nina@example.com" in text(browser.post(page, NINA, follow=True))
-    assert browser.post(page, NINA).status_code == 302
+    assert "already has this address" in text(edit(browser, page, NINA | {"email": ann.email}))
+    assert "on its way to nina@example.com" in text(edit(browser, page, NINA, follow=True))
+    assert edit(browser, page, NINA).status_code == 302
     assert client.get(stray_link).status_code == 410
     client.post(get_mailed_link(), NEW_PASSWORD_FORM)
     assert is_signed_in(client)
-    browser.post(page, NINA | {"email": "other@example.com"})
+    edit(browser, page, NINA | {"email": "other@example.com"})
     assert Person.objects.get(username="nina").email == NINA["email"]

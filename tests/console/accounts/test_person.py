@@ -19,7 +19,7 @@ from server.launching.ports import find_free_port
 from tests import landscape, letters
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import edit, sign_in, text
 from tests.console.document.blocks import parse
 from tests.queries import QueryLimit
 
@@ -166,7 +166,7 @@ def test_a_leavers_paused_redrive_passes_to_those_on_call(approved, catalog, ada
 
 def test_a_review_whose_only_lead_becomes_an_auditor_is_a_task_for_administrators(review, ada, paul):
     client = sign_in(ada)
-    client.post(f"/people/{paul.pk}/", {"roles": "auditors", "leads": "payments"})
+    edit(client, f"/people/{paul.pk}/", {"roles": "auditors", "leads": "payments"})
     tasks.recheck.run()
     [task] = client.get("/").context["tasks"]
     assert "Too few people can sign as provider team lead" in task.text

@@ -14,7 +14,7 @@ from registry.services.accounts.people import Access
 from registry.support.errors import NotAllowed
 from tests import landscape
 from tests.console.accounts.steps import NEW_PASSWORD, NEW_PASSWORD_FORM, is_signed_in
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import edit, sign_in, text
 
 
 @pytest.fixture
@@ -30,10 +30,10 @@ def run(*arguments):
 
 def test_a_correction_tells_both_addresses_and_keeps_the_history(root, ann):
     client, url = sign_in(root), f"/people/{ann.pk}/"
-    client.post(url, {"roles": "on-call"})
+    edit(client, url, {"roles": "on-call"})
     correction = {"name": "Ann Baker", "email": "baker@example.com"}
-    assert "username is taken" in text(client.post(f"{url}correct/", correction | {"username": "ADA"}))
-    page = text(client.post(f"{url}correct/", correction | {"username": "baker"}, follow=True))
+    assert "username is taken" in text(edit(client, f"{url}correct/", correction | {"username": "ADA"}))
+    page = text(edit(client, f"{url}correct/", correction | {"username": "baker"}, follow=True))
     changes = ("Roles: lead-architects → on-call", "Username: ann → baker", "ann@example.com → baker@example.com")
     assert [change for change in changes if change not in page] == []
     outbox.deliver()
@@ -44,8 +44,8 @@ def test_a_correction_tells_both_addresses_and_keeps_the_history(root, ann):
 
 
 def test_a_direct_permission_works(root, ann):
-    sign_in(root).post(
-        f"/people/{ann.pk}/rights/", {"codenames": ["override_settings", "view_event"], "is_staff": "on"}
+    edit(
+        sign_in(root), f"/people/{ann.pk}/rights/", {"codenames": ["override_settings", "view_event"], "is_staff": "on"}
     )
     assert permissions.may_override(ann)
     assert sign_in(ann).get("/admin/registry/event/").status_code == 200
@@ -63,7 +63,7 @@ def test_an_administrator_gives_none_of_these(ada, ann):
 
 def test_a_superuser_cannot_lock_themselves_out_or_give_a_machine_a_password(root, ada):
     client = sign_in(root)
-    assert "your own right" in text(client.post(f"/people/{root.pk}/rights/"))
+    assert "your own right" in text(edit(client, f"/people/{root.pk}/rights/", {}))
     machine = machines.create(username="pipeline", name="", owner=ada, access=Access(), by=ada)
     assert "has no password" in text(client.post(f"/people/{machine.pk}/password/", NEW_PASSWORD_FORM))
 
@@ -76,7 +76,7 @@ def test_an_operator_creates_an_account_without_mail(client, ada):
 
 def test_an_operator_changes_a_group(ada, ann):
     run("change_group", "night", "--add", "override_settings", "redrive_letters")
-    sign_in(ada).post(f"/people/{ann.pk}/", {"roles": "night"})
+    edit(sign_in(ada), f"/people/{ann.pk}/", {"roles": "night"})
     printed = run("change_group", "night", "--remove", "redrive_letters", "--rename", "night-shift")
     assert printed == "night-shift permits: override_settings\n"
     assert permissions.get_permissions(ann) == {"override_settings"}

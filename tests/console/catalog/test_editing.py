@@ -15,6 +15,7 @@ from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
+from tests.console import browsing
 from tests.console.browsing import text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -42,10 +43,10 @@ def test_team_field_switches_from_menu_to_text_with_many_teams(by_ada: Client, c
     assert '<option value="checkout"' not in page
     assert re.search(r'<input type="text" name="team" value="checkout"[^>]* id="id_team"', page)
     assert "Enter the slug. The team's leads sign for this system." in unescape(page)
-    assert by_ada.post(edit, {"name": "Orders", "team": "team-7"}).status_code == 302
+    assert browsing.edit(by_ada, edit, {"name": "Orders", "team": "team-7"}).status_code == 302
     assert System.objects.get(slug="order-service").team == Team.objects.get(slug="team-7")
     for wrong in ("nothing", "\x00", "team-7 "):
-        response = by_ada.post(edit, {"name": "Orders", "team": wrong})
+        response = browsing.edit(by_ada, edit, {"name": "Orders", "team": wrong})
         assert response.status_code == (302 if wrong.strip() == "team-7" else 400)
 
 
@@ -53,7 +54,7 @@ def test_an_administrator_changes_a_team_but_not_its_short_name(
     by_ada: Client, catalog: landscape.Catalog, cora: Person, paul: Person
 ) -> None:
     form_data = {"name": "Checkout and basket", "slug": "other", "leads": [str(paul.pk)], "members": [str(cora.pk)]}
-    response = by_ada.post(reverse("team-edit", args=["checkout"]), form_data)
+    response = browsing.edit(by_ada, reverse("team-edit", args=["checkout"]), form_data)
     assert response["Location"] == reverse("team", args=["checkout"])
     team = Team.objects.get(slug="checkout")
     assert team.name == "Checkout and basket"

@@ -12,7 +12,7 @@ from model_bakery import baker
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
 from registry.services.notifications import webhooks
 from tests import background
-from tests.console.browsing import markup
+from tests.console.browsing import edit, markup
 
 pytestmark = pytest.mark.quick
 
@@ -179,7 +179,7 @@ def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
     webhook = Webhook.objects.get()
     for url in (f"/webhooks/{webhook.pk}/", f"/webhooks/{webhook.pk}/edit/", "/connections/"):
         assert "whsec_" not in get_html(by_ada.get(url))
-    by_ada.post(f"/webhooks/{webhook.pk}/edit/", WEBHOOK | {"name": "Pipeline"})
+    edit(by_ada, f"/webhooks/{webhook.pk}/edit/", WEBHOOK | {"name": "Pipeline"})
     webhook.refresh_from_db()
     assert webhook.name == "Pipeline"
 

@@ -25,6 +25,7 @@ from registry.services.review import reviews
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import background, states
+from tests.console.browsing import edit
 
 pytestmark = pytest.mark.quick
 
@@ -300,8 +301,8 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
     client.force_login(ada)
     chat, page = chats[0], reverse("webhook-edit", args=[chats[0].pk])
     assert "s3cret" not in f"{client.get(page).text} {list(Event.objects.values())} {list(Webhook.objects.values())}"
-    assert client.post(page, {"name": "New", "url": chat.url + "x", "kinds": chat.kinds}).status_code == 400
-    client.post(page, {"name": "New", "url": chat.url, "kinds": chat.kinds, "format": "cloudevents"})
+    assert edit(client, page, {"name": "New", "url": chat.url + "x", "kinds": chat.kinds}).status_code == 400
+    edit(client, page, {"name": "New", "url": chat.url, "kinds": chat.kinds, "format": "cloudevents"})
     assert Webhook.objects.values_list("format", "sealed_url").get(name="New") == ("slack", chat.sealed_url)
 
 
@@ -309,8 +310,8 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
 def test_groups_of_events_are_saved_as_single_events(chats, client, ada):
     client.force_login(ada)
     page, fields = reverse("webhook-edit", args=[chats[0].pk]), {"name": "New", "url": chats[0].url}
-    assert "Choose at least one event." in client.post(page, fields).text
-    client.post(page, fields | {"groups": "redrives", "kinds": "revision.submitted"})
+    assert "Choose at least one event." in edit(client, page, fields).text
+    edit(client, page, fields | {"groups": "redrives", "kinds": "revision.submitted"})
     kinds = {"revision.submitted", "redrive.requested", "redrive.needs_person", "redrive.concluded"}
     assert set(Webhook.objects.get(name="New").kinds) == kinds
     initial = client.get(page).context["form"].initial
