@@ -37,7 +37,7 @@ def _find_added_person(apps: Any, event: Any) -> Any:
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0146_search_grammar"), ("socialaccount", "0006_alter_socialaccount_extra_data"))
+    dependencies = (("registry", "0147_inbox_watches"), ("socialaccount", "0006_alter_socialaccount_extra_data"))
 
     operations = (
         migrations.CreateModel(
