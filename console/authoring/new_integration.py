@@ -21,15 +21,14 @@ from registry.access import permissions
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
 from registry.design.quantities.plurals import join_words
-from registry.design.record import documents
+from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.formats import importers
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team
 from registry.models.checks import SLUG
-from registry.services.authoring import integrations, providers, starting
+from registry.services.authoring import providers, starting
 from registry.support.errors import Invalid
-from registry.support.names import derive_slug
 
 MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
@@ -140,6 +139,8 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
     known = _collect_ticked(request, answers["provider"])
     if answers["start"] == "copy" or answers["copy"]:
         integration, additions = _create_copy(answers, overview, get_user(request))
+        if answers["consumer"] or answers["provider"]:
+            messages.info(request, "A replaced system's URLs aren't copied. Check the names and texts that mention it.")
     else:
         integration, additions = _create_from_template(answers, overview, known, get_user(request))
     if known and known.disputes:
@@ -188,20 +189,23 @@ def _create_copy(answers: FormData, overview: dict[str, str], by: Person) -> tup
     if answers["start"] not in ("copy", "") or not answers["copy"]:
         fix = "Choose the one to copy." if answers["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
-    if typed := [name for name in ("consumer", "provider", "address") if answers[name]]:
-        raise Invalid(Problem(name, "comes from the copy", "Clear it, or choose another kind.") for name in typed)
-    document = _copy_document(answers["copy"])
-    document["overview"] = document.get("overview", {}) | overview
-    slug = answers["slug"] or derive_slug(answers["name"])
-    return integrations.create(name=answers["name"], slug=slug, document=document, by=by), []
+    return starting.start_copy(
+        _load_original(answers["copy"]),
+        name=answers["name"],
+        slug=answers["slug"],
+        overview=overview,
+        address=answers["address"],
+        consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
+        provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
+        by=by,
+    )
 
 
-def _copy_document(slug: str) -> dict[str, Any]:
+def _load_original(slug: str) -> DesignRecord:
     source = Integration.objects.select_related("current").filter(slug=slug).first()
     if source is None or source.current is None:
         raise Invalid([Problem("copy", "no longer exists", "Choose another one, or start from a template.")])
-    document: dict[str, Any] = documents.dump(source.current.record)
-    return document
+    return source.current.record
 
 
 def _render_page(

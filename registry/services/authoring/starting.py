@@ -1,4 +1,4 @@
-"""Starts an integration between two systems from a template, and adds unknown systems and teams to the catalog."""
+"""Starts an integration from a template or as a copy, and adds unknown systems and teams to the catalog."""
 
 import difflib
 import re
@@ -10,7 +10,9 @@ from django.db import transaction
 from registry.access import permissions
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
+from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
+from registry.design.writing import copies
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
@@ -56,17 +58,7 @@ def start(
     if known:
         template = known.build_template()
     resolver = _Resolver(by)
-    # Both sides are looked up first, because after its first write a transaction sees what external users don't.
-    systems = {side: _find(System, side.system, side.role) for side in (consumer, provider)}
-    if middleware:
-        systems[middleware] = _find(System, middleware.system, middleware.role)
-    only_team = _find_only_team(systems)
-    matches = []
-    for side, system in systems.items():
-        is_new_and_own = side.system and system is None and not side.is_external
-        team_name = side.team or (only_team if is_new_and_own else "")
-        matches.append((replace(side, team=team_name), system, _find(Team, team_name, f"{side.role}_team")))
-    parties = [resolver.resolve(side, system, team) for side, system, team in matches]
+    parties = resolver.resolve_all([consumer, provider, *filter(None, [middleware])])
     if address and not (template and template.protocols):
         resolver.validator.add_error("address", "doesn't apply to this kind", "Clear it, or choose another kind.")
     for side in () if name else (consumer, provider):
@@ -102,6 +94,43 @@ def start(
     return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions
 
 
+@transaction.atomic
+def start_copy(
+    original: DesignRecord,
+    *,
+    name: str,
+    slug: str,
+    overview: dict[str, str],
+    address: str,
+    consumer: Side,
+    provider: Side,
+    by: Person,
+) -> tuple[Integration, list[str]]:
+    """Like `start`, but from another record. A side that is left empty keeps its system."""
+    permissions.require_creator(by)
+    resolver = _Resolver(by)
+    parties = [party for party in resolver.resolve_all([consumer, provider]) if "system" in party]
+    document = copies.replace_parties(original, parties)
+    slugs = [party.get("system") for party in document.get("parties", ())]
+    for party in parties:
+        if sum(other.role == party["role"] for other in original.parties) > 1:
+            fix = "Leave it empty, and change the parties in the draft."
+            resolver.validator.add_error(party["role"], "could replace several systems of the copy", fix)
+        elif slugs.count(party["system"]) > 1:
+            resolver.validator.add_error(party["role"], "would be on both sides", "Name two systems.")
+    if address and len(original.contracts) != 1:
+        resolver.validator.add_error("address", "only fits a copy with one contract", "Enter it in the draft.")
+    resolver.validator.raise_if_invalid()
+    if address:
+        contract, production = document["contracts"][0], _choose_production()
+        other_urls = [row for row in contract.get("base_urls", ()) if row.get("environment") != production]
+        contract["base_urls"] = [*other_urls, {"environment": production, "url": address}]
+    document["overview"] = document.get("overview", {}) | overview
+    if not name and len(resolver.systems) == 2:
+        name = " and ".join(system.name for system in resolver.systems)[:MAX_LINE_LENGTH]
+    return integrations.create(name=name, slug=slug or derive_slug(name), document=document, by=by), resolver.additions
+
+
 def find_system(name: str) -> System | None:
     """Return the system that a typed name means, if that is clear."""
     try:
@@ -135,7 +164,18 @@ class _Resolver:
     systems: list[System] = field(default_factory=list)
     additions: list[str] = field(default_factory=list)
 
-    def resolve(self, side: Side, system: System | None, team: Team | None) -> dict[str, str]:
+    def resolve_all(self, sides: list[Side]) -> list[dict[str, str]]:
+        # All sides are looked up first, because after its first write a transaction sees what external users don't.
+        systems = {side: _find(System, side.system, side.role) for side in sides}
+        only_team = _find_only_team(systems)
+        matches = []
+        for side, system in systems.items():
+            is_new_and_own = side.system and system is None and not side.is_external
+            team_name = side.team or (only_team if is_new_and_own else "")
+            matches.append((replace(side, team=team_name), system, _find(Team, team_name, f"{side.role}_team")))
+        return [self._resolve(side, system, team) for side, system, team in matches]
+
+    def _resolve(self, side: Side, system: System | None, team: Team | None) -> dict[str, str]:
         """Return the side as a party of the record. `system` and `team` are those that the catalog has."""
         team_path = f"{side.role}_team"
         problem_count = len(self.validator.problems)
