@@ -87,4 +87,6 @@ def _iter_rows(access: past_access.PastAccess, starts_at: datetime, ends_at: dat
                 "rights": ", ".join(period.rights),
                 "tokens": ", ".join(tokens),
                 "gaps_in_the_log": " ".join(access.gaps),
+                "limited_to_teams": ", ".join(period.teams),
+                "owner": period.owner,
             }

@@ -1,7 +1,7 @@
 """Who could change production in a period. Starts from today's accounts, and undoes the logged changes (ADR 60)."""
 
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
@@ -23,7 +23,7 @@ RIGHTS = {
 }
 SUPERUSER = "Take over any account"
 WAS_ACTIVE = {"person.deactivated": True, "person.reactivated": False}
-KINDS = ("person.changed", "person.sso_connected", "group.changed", *WAS_ACTIVE)
+KINDS = ("person.changed", "person.sso_connected", "group.changed", "team.added", "team.changed", *WAS_ACTIVE)
 ADMIN_FIELDS = {"username", "name", "groups", "permissions", "user_permissions", "is_superuser", "is_active"}
 """Up to 0.7.0, Django's admin logged that these changed, but not what they were before."""
 
@@ -34,6 +34,10 @@ class Period:
     ends_at: datetime
     rights: tuple[str, ...]
     is_external: bool
+    teams: tuple[str, ...]
+    """Only those of an external user, because they limit the rights."""
+    owner: str
+    """The username of whoever answered for a machine account."""
 
 
 @dataclass(slots=True)
@@ -54,7 +58,11 @@ class PastAccess:
 def load(starts_at: datetime, ends_at: datetime) -> PastAccess:
     changes = list(Event.objects.filter(kind__in=KINDS, at__gte=starts_at))
     people = Person.objects.filter(_filter_candidates(changes)).order_by("first_name", "last_name", "username")
-    history = _History(person_changes.load_accounts(people), _load_group_permissions())
+    people = people.select_related("owner")
+    accounts = person_changes.load_accounts(people)
+    for person in people:
+        accounts[person.pk]["owner"] = person.owner.username if person.owner else ""
+    history = _History(accounts, _load_group_permissions())
     for event in changes:
         history.undo(event)
     holders = {}
@@ -119,6 +127,9 @@ class _History:
         if event.kind == "group.changed":
             if before:
                 self._undo_group(name, before, event.at)
+        elif event.kind.startswith("team."):
+            if "people" in before:
+                self._undo_team(name, before["people"], event.at)
         elif key := self.keys.pop(name, None):
             self._close_period(key, event.at)
             account = self.accounts[key]
@@ -133,7 +144,7 @@ class _History:
         for period in reversed(self.periods[key]):
             first, last = max(period.starts_at, starts_at), min(period.ends_at, ends_at)
             if period.rights and first < last:
-                periods.append(Period(first, last, period.rights, period.is_external))
+                periods.append(replace(period, starts_at=first, ends_at=last))
         return periods
 
     def _undo_group(self, name: str, before: dict[str, Any], at: datetime) -> None:
@@ -143,12 +154,21 @@ class _History:
                 account["groups"] = [before["name"] if group == name else group for group in account["groups"]]
         self.groups[before["name"]] = before["permissions"]
 
+    def _undo_team(self, slug: str, earlier_people: list[str], at: datetime) -> None:
+        """Older releases logged a change of members only for the team."""
+        usernames = {entry.partition(" ")[0] for entry in earlier_people}
+        for key, account in self.accounts.items():
+            if (slug in account["teams"]) != (account["username"] in usernames):
+                self._close_period(key, at)
+                account["teams"] = sorted({slug}.symmetric_difference(account["teams"]))
+
     def _close_period(self, key: int, starts_at: datetime) -> None:
         account, periods, ends_at = self.accounts[key], self.periods[key], self.unchanged_until[key]
-        rights = self._list_rights(account)
-        if periods and (periods[-1].rights, periods[-1].is_external) == (rights, account["is_external"]):
-            ends_at = periods.pop().ends_at
-        periods.append(Period(starts_at, ends_at, rights, account["is_external"]))
+        teams = tuple(sorted(account["teams"])) if account["is_external"] else ()
+        period = Period(starts_at, ends_at, self._list_rights(account), account["is_external"], teams, account["owner"])
+        if periods and replace(periods[-1], starts_at=starts_at, ends_at=ends_at) == period:
+            period = replace(periods.pop(), starts_at=starts_at)
+        periods.append(period)
         self.unchanged_until[key] = starts_at
 
     def _list_rights(self, account: Account) -> tuple[str, ...]:

@@ -8,9 +8,10 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import ChainCheckpoint, Person
-from registry.services.accounts import grants, people, tokens
+from registry.services.accounts import grants, machines, people, tokens
 from registry.services.accounts.people import Access
 from registry.services.audit import events, integrity
+from registry.services.catalog import entries
 from tests import landscape
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text
@@ -67,3 +68,21 @@ def test_the_log_tells_a_token_from_its_owner(auditor, ada, ann):
     history = auditor.get("/trail/", {"about": "ann"}).context["events"]
     assert [event.token_prefix for event in history] == ["", token.prefix]
     assert integrity.verify().is_intact
+
+
+def test_the_teams_of_an_external_person_and_the_owner_of_a_machine_are_named(auditor, ada, ann, catalog):
+    on_call, eve = frozenset({"on-call"}), landscape.create_person("eve", "Eve Evans")
+    for teams in ({"checkout"}, set()):
+        people.change_access(eve, Access(on_call, frozenset(teams), is_external=True), by=ada)
+    entries.save_team(slug="payments", name="Payments", members=[eve], by=ada)
+    machine = machines.create(username="pipeline", name="Pipeline", owner=ada, access=Access(on_call), by=ada)
+    machines.change_owner(machine, ann, by=ada)
+    people.set_active(ann, is_active=False, by=ada)
+
+    rows = json.loads(auditor.get(f"{PAGE}export.json").getvalue())
+    page = text(auditor.get(PAGE))
+
+    assert [row["limited_to_teams"] for row in rows if row["username"] == "eve"] == ["checkout", "", "payments"]
+    assert [row["owner"] for row in rows if row["is_machine"]] == ["ada", "ann"]
+    for phrase in ("only the integrations of checkout", "in no team", "Owner: ann Deactivated"):
+        assert phrase in page
