@@ -20,6 +20,7 @@ from console.accounts import (
     single_sign_on,
     superuser_pages,
 )
+from console.accounts import invitations as account_invitations
 from console.audit import data_flows, export, log, withholdings
 from console.authoring import (
     attachments,
@@ -169,7 +170,7 @@ urlpatterns = [
     protected_path("account/security/sessions/<int:key>/end/", security.end_sessions, "session-end"),
     protected_path("people/", people.people_and_teams, "people"),
     protected_path("people/single-sign-on/", provider_answers.overview, "provider-answers"),
-    protected_path("people/invite/", people.invite, "person-invite"),
+    protected_path("people/invite/", account_invitations.invite, "person-invite"),
     protected_path("people/<int:key>/", person.show, "person"),
     protected_path("people/<int:key>/active/", buttons.PERSON_ACTIVE, "person-active"),
     protected_path("people/<int:key>/deactivate/", recovery.deactivate, "person-deactivate"),

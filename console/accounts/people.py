@@ -1,27 +1,24 @@
-"""The list of people and teams, its export, and invitations."""
+"""The list of people and teams, and its export."""
 
 from collections.abc import Iterator
 from typing import Any
 
 from allauth.socialaccount.models import SocialAccount
 from django.conf import settings
-from django.contrib import messages
 from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.http.response import HttpResponseBase
-from django.shortcuts import redirect, render
+from django.shortcuts import render
 from django.urls import reverse
 from django.views.decorators.http import require_safe
 
-from console.accounts import access, people_forms, session
+from console.accounts import access, session
 from console.current_user import get_user
-from console.forms import form_pages
-from console.forms.form_pages import FormData, Link
 from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Team, paginate
-from registry.services.accounts import holdings, people
+from registry.services.accounts import holdings
 
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
 PAGE_SIZE = 25
@@ -45,25 +42,6 @@ def people_and_teams(request: PageRequest) -> HttpResponse:
         **access.build_context(by, may_manage=may_manage),
     }
     return render(request, "console/accounts/people.html", context)
-
-
-def invite(request: PageRequest) -> HttpResponse:
-    by = get_user(request)
-    permissions.require_people_manager(by)
-
-    def submit(cleaned: FormData) -> HttpResponse:
-        rights = people_forms.parse_access(cleaned)
-        people.invite(username=cleaned["username"], name=cleaned["name"], email=cleaned["email"], access=rights, by=by)
-        messages.success(request, describe_invitation(cleaned["email"]))
-        return redirect("people")
-
-    context = {
-        "title": "Invite someone",
-        "lead": "They get a link by e-mail to set up their account. It works for 7 days.",
-        "button": "Send invitation",
-        "crumb": Link("People and teams", reverse("people")),
-    }
-    return form_pages.handle(request, form_pages.TEMPLATE, people_forms.InvitationForm, submit, lambda: context)
 
 
 @require_safe

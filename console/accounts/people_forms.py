@@ -5,6 +5,8 @@ from typing import Any
 
 from django import forms
 from django.contrib.auth.models import Group
+from django.urls import reverse
+from django.utils.html import format_html
 from django.utils.text import capfirst
 
 from registry.models import Person, Team
@@ -38,10 +40,7 @@ class TeamNamesField(forms.CharField):
 class AccessForm(forms.Form):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        roles = Group.objects.order_by("name").values_list("name", flat=True)
-        self.fields["roles"] = _build_checkboxes(
-            "Roles", [(role, ROLES.get(role) or str(capfirst(role))) for role in roles]
-        )
+        self.fields["roles"] = _build_checkboxes("Roles", list_role_choices())
         teams = list(select_unmerged_teams().values_list("slug", "name")[: MAX_CHECKBOXES + 1])
         for name, label in (("teams", "Member of"), ("leads", "Lead of")):
             if len(teams) > MAX_CHECKBOXES:
@@ -72,14 +71,18 @@ class ProfileForm(forms.Form):
         if not self.cleaned_data["shares_email"]:
             account = holder.username if holder.is_active else f"{holder.username}, deactivated"
             self.add_error("email", f"{holder.name} ({account}) already has this address.")
+            if not holder.is_active:
+                url = reverse("person", args=[holder.pk])
+                self.add_error("email", format_html('<a href="{}">Reactivate that account</a> instead.', url))
 
 
 class InvitedPersonForm(ProfileForm, AccessForm):
     pass
 
 
-class InvitationForm(InvitedPersonForm):
-    username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
+def list_role_choices() -> list[tuple[str, str]]:
+    roles = Group.objects.order_by("name").values_list("name", flat=True)
+    return [(role, ROLES.get(role) or str(capfirst(role))) for role in roles]
 
 
 def parse_access(cleaned: dict[str, Any]) -> Access:

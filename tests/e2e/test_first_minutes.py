@@ -127,9 +127,10 @@ def run_in_shell(lines, *arguments):
 def invite(page, name, access):
     """Invite someone, and return the link in their e-mail."""
     page.goto("/people/invite/")
-    page.get_by_label("Full name").fill(name)
-    page.get_by_label("E-mail address").fill(f"{name.split()[0].lower()}@example.com")
-    page.get_by_label("Username").fill(name.split()[0].lower())
+    page.get_by_label("E-mail addresses").fill(f"{name} <{name.split()[0]}@example.com>")
+    page.get_by_role("button", name="Continue").click()
+    expect(page.get_by_label("Full name")).to_have_value(name)
+    page.get_by_text("Roles and teams for all of them").click()
     page.locator(access).check()
     page.get_by_role("button", name="Send invitation").click()
     expect(page).to_have_url(re.compile("/people/$"))

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import Page, expect
 
-from registry.models import SignIn, SignOff
+from registry.models import Person, SignIn, SignOff
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.tools import identity_provider
 
@@ -129,3 +129,21 @@ def test_the_pages_are_accessible(context, live_server, ada, cora, catalog, list
     for path in ("/people/", f"/people/{cora.pk}/", "/account/security/app/"):
         page.goto(live_server.url + path)
         assert list_page_problems(page) == [], path
+
+
+def test_colleagues_are_invited_in_one_form(context, live_server, ada, cora, catalog, list_page_problems, picture):
+    Person.objects.filter(pk=cora.pk).update(is_active=False, is_external=True)
+    page = context.new_page()
+    give_session(context, "ada", live_server.url)
+    page.goto(f"{live_server.url}/people/invite/")
+    page.get_by_label("E-mail addresses").fill(
+        f"Novak, Nina <nina@example.com>; {cora.email}\nTom Tan,tom@example.com,Lab"
+    )
+    page.get_by_role("button", name="Continue").click()
+    page.get_by_label("Reactivate and invite").check()
+    page.get_by_label("Add to the catalog: Lab").check()
+    picture(page, "invitations")
+    assert list_page_problems(page) == []
+    page.get_by_role("button", name="Send invitations").click()
+    expect(page.get_by_text("each of the 3 people")).to_be_visible()
+    assert Person.objects.filter(pk=cora.pk, is_active=True, is_external=True).exists()

@@ -1,4 +1,4 @@
-"""Reads what authors paste into the document: curl commands, JSON bodies, CloudEvents and spreadsheet cells."""
+"""Reads what people paste: curl commands, JSON bodies, CloudEvents, spreadsheet cells and e-mail addresses."""
 
 from dataclasses import dataclass, field
 from typing import Any

@@ -12,6 +12,7 @@ from django.test import Client
 
 from registry.models import Event
 from registry.services import outbox
+from tests.console.browsing import form
 
 NEW_PASSWORD = "plum-harbour-41"
 NEW_PASSWORD_FORM = {"new_password": NEW_PASSWORD, "repeated": NEW_PASSWORD}
@@ -47,3 +48,12 @@ def list_person_events() -> list[str]:
     """Return the kinds of all events about users, without their common prefix."""
     kinds = Event.objects.filter(kind__startswith="person.").order_by("id").values_list("kind", flat=True)
     return [kind.removeprefix("person.") for kind in kinds]
+
+
+def invite(client: Client, addresses: str, *rows: dict[str, str], **shared: str) -> Any:
+    """Paste the addresses, change these fields of the first rows, and send the invitations."""
+    page = client.post("/people/invite/", {"addresses": addresses})
+    fields = form(page) | shared
+    for row, changes in zip(page.context["form"].rows, rows, strict=False):
+        fields |= {row.add_prefix(name): text for name, text in changes.items()}
+    return client.post("/people/invite/", fields, follow=True)

@@ -19,6 +19,7 @@ from tests.console.accounts.steps import (
     NEW_PASSWORD_FORM,
     add_app,
     get_mailed_link,
+    invite,
     is_signed_in,
     list_person_events,
     submit_password,
@@ -33,7 +34,7 @@ NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
 
 def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, catalog):
     access = {"roles": "architects", "teams": "checkout", "leads": "payments", "is_external": "on"}
-    sign_in(ada).post("/people/invite/", NINA | access)
+    invite(sign_in(ada), NINA["email"], **access)
     link = get_mailed_link()
     client.post(link, NEW_PASSWORD_FORM)
     assert is_signed_in(client)
@@ -41,26 +42,6 @@ def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, 
     expected = {"groups": ["architects"], "teams": ["checkout", "payments"], "leads": ["payments"], "is_external": True}
     assert people.get_access(Person.objects.get(username="nina")).to_event_data() == expected
     assert list_person_events()[-3:] == ["invited", "invitation_accepted", "signed_in"]
-
-
-def test_invalid_invitations_are_explained_at_their_field(ada, settings):
-    client = sign_in(ada)
-    for field, value in (("username", "ADA"), ("username", "a b"), ("name", "a\u202eb"), ("roles", "kings")):
-        assert list(client.post("/people/invite/", NINA | {field: value}).context["form"].errors) == [field]
-    settings.PUBLIC_URL = ""
-    assert "PUBLIC_URL" in text(client.post("/people/invite/", NINA))
-    assert list_person_events() == []
-
-
-def test_an_address_is_only_invited_again_after_a_warning(ada, ann):
-    client, invitation = sign_in(ada), NINA | {"email": ann.email.upper()}
-    assert "this address anyway" not in text(client.get("/people/invite/"))
-    page = text(client.post("/people/invite/", invitation))
-    assert f"{ann.name} (ann) already has this address." in page
-    assert "Invite with this address anyway" in page
-    assert list_person_events() == []
-    client.post("/people/invite/", invitation | {"shares_email": "on"})
-    assert list_person_events() == ["invited"]
 
 
 def test_only_administrators_manage_people(ann, zoe):
@@ -141,7 +122,7 @@ def test_people_pages_query_counts_and_search(ada, cora, catalog):
 
 def test_a_mistyped_invitation_is_corrected_until_it_is_accepted(client, ada, ann):
     browser = sign_in(ada)
-    browser.post("/people/invite/", NINA | {"email": "nina@exmaple.com"})
+    invite(browser, "nina@exmaple.com")
     stray_link, page = get_mailed_link(), f"/people/{Person.objects.get(username='nina').pk}/"
     assert "already has this address" in text(edit(browser, page, NINA | {"email": ann.email}))
     assert "on its way to nina@example.com" in text(edit(browser, page, NINA, follow=True))

@@ -15,7 +15,7 @@ SLUG = "/integrations/orders-to-payments"
     ("username", "url", "fields", "label"),
     [
         ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Slug"),
-        ("ada", "/people/invite/", {"username": "x"}, "Full name"),
+        ("ada", "/people/invite/", {"addresses": "x"}, "E-mail addresses"),
         ("ada", "/brokers/new/", {"slug": ""}, "Environment"),
         ("ada", "/webhooks/new/", {"name": ""}, "Name"),
         ("ann", f"{SLUG}/rename/", {"name": ""}, "Name"),

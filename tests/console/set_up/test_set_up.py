@@ -11,6 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
 from tests import database, landscape, letters, telemetry
+from tests.console.accounts.steps import invite
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 
@@ -113,8 +114,7 @@ def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, setti
 
 def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, tmp_path):
     settings.EMAIL_BACKEND, settings.EMAIL_FILE_PATH = "django.core.mail.backends.filebased.EmailBackend", tmp_path
-    invitation = {"name": "Bob Brown", "email": "bob@example.com", "username": "bob"}
-    page = set_up.post("/people/invite/", invitation, follow=True)
+    page = invite(set_up, "Bob Brown <bob@example.com>")
     assert f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {tmp_path}." in text(page)
 
 

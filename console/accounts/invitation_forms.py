@@ -1,0 +1,164 @@
+"""The form that invites several people. It gets a row for each pasted address."""
+
+import hashlib
+import re
+from collections import Counter
+from collections.abc import Mapping
+from functools import cached_property
+from typing import Any
+
+from django import forms
+from django.core.validators import EmailValidator
+from django.db.models import F, Q, Value
+from django.db.models.functions import Lower
+
+from console.accounts.people_forms import AccessForm, list_role_choices
+from registry.formats.pasted import addresses
+from registry.formats.pasted.addresses import Addressee
+from registry.models import Person, Team
+from registry.models.reorganisations import select_unmerged_teams
+from registry.services.accounts.people import Access
+from registry.support.names import derive_slug
+
+MAX_PEOPLE = 100
+CREATE, REACTIVATE, SKIP = "create", "reactivate", "skip"
+
+
+class InviteeForm(forms.Form):
+    """It is unbound until the administrator has seen it."""
+
+    use_required_attribute = False
+    action = forms.ChoiceField(widget=forms.RadioSelect)
+    name = forms.CharField(label="Full name", max_length=150)
+    teams = forms.CharField(required=False, max_length=2_000, widget=forms.TextInput({"list": "team-names"}))
+    role = forms.ChoiceField(required=False)
+    is_lead = forms.BooleanField(label="Leads these teams", required=False)
+
+    def __init__(self, parent: "InvitationForm", addressee: Addressee, holder: Person | None) -> None:
+        # A row is shown anew if its account has been created, deactivated or reactivated meanwhile.
+        state = f"{addressee.email} {holder and (holder.pk, holder.is_active)}"
+        prefix = f"row-{hashlib.sha256(state.encode()).hexdigest()[:12]}"
+        name = addressee.name or (holder.name if holder else _suggest_name(addressee.email))
+        posted = parent.data if f"{prefix}-name" in parent.data else None
+        super().__init__(posted, prefix=prefix, initial={"name": name, "teams": ", ".join(addressee.teams)})
+        self.email, self.holder, self.team_slugs = addressee.email, holder, parent.team_slugs
+        self.new_teams: dict[str, str] = {}
+        self.fields["role"] = forms.ChoiceField(choices=[("", "None"), *parent.role_choices], required=False)
+        if holder:
+            self.fields["action"] = _build_action_field(holder)
+            if holder.is_external:
+                self.fields["is_external"] = forms.BooleanField(label="External", required=False, initial=True)
+        else:
+            del self.fields["action"]
+        self._offer_new_teams()
+
+    @property
+    def chosen_action(self) -> str:
+        return str(self.cleaned_data.get("action", CREATE))
+
+    def clean(self) -> None:
+        if self.chosen_action == SKIP:
+            return
+        if "" in self.new_teams or Team.objects.filter(slug__in=self.new_teams).exists():
+            self.add_error("teams", "A new team can't have this name. Choose a team from the list.")
+        elif self.new_teams and not self.cleaned_data["adds_teams"]:
+            self.add_error("teams", f"Not in the catalog: {', '.join(self.new_teams.values())}. Correct it, or add it.")
+        if self.cleaned_data["is_lead"] and not self._list_team_names():
+            self.add_error("teams", "Name the team that they lead.")
+
+    def add_own_access(self, shared: Access) -> Access:
+        teams = frozenset(self.team_slugs.get(name.lower()) or derive_slug(name) for name in self._list_team_names())
+        leads = shared.leads | teams if self.cleaned_data["is_lead"] else shared.leads
+        roles = shared.roles | ({self.cleaned_data["role"]} - {""})
+        is_external = shared.is_external or self.cleaned_data.get("is_external", False)
+        return Access(roles, shared.teams | teams, leads, is_external)
+
+    def _list_team_names(self) -> list[str]:
+        text = (self["teams"].value() or "").strip()
+        names = [text] if text.lower() in self.team_slugs else re.split("[,;]", text)
+        return [name.strip() for name in names if name.strip()]
+
+    def _offer_new_teams(self) -> None:
+        for name in self._list_team_names():
+            if name.lower() not in self.team_slugs:
+                self.new_teams[derive_slug(name)] = name
+        if self.new_teams:
+            label = f"Add to the catalog: {', '.join(self.new_teams.values())}"
+            self.fields["adds_teams"] = forms.BooleanField(label=label, required=False)
+
+
+class InvitationForm(AccessForm):
+    """Its own roles and teams are for everyone."""
+
+    addresses = forms.CharField(
+        label="E-mail addresses",
+        max_length=30_000,
+        help_text="Type them, or paste them from an e-mail or a spreadsheet with names and teams.",
+        widget=forms.Textarea(
+            {"rows": 4, "spellcheck": "false", "placeholder": "e.g. Ann Archer <ann@example.com>; bob@example.com"}
+        ),
+    )
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.rows: list[InviteeForm] = []
+
+    @cached_property
+    def team_names(self) -> Mapping[str, str]:
+        """The teams that the form mentions, by slug."""
+        typed = " ".join(self.data[name] for name in self.data if name.endswith(("addresses", "-teams")))
+        teams = select_unmerged_teams().alias(typed=Value(typed.replace("\x00", "")))
+        mentioned = teams.filter(Q(typed__icontains=F("name")) | Q(typed__icontains=F("slug")))
+        return dict(mentioned.values_list("slug", "name"))
+
+    @cached_property
+    def team_slugs(self) -> Mapping[str, str]:
+        """By slug and by name in lower case. A name that several teams have means none of them."""
+        counts = Counter(name.lower() for name in self.team_names.values())
+        by_name = {name.lower(): slug for slug, name in self.team_names.items() if counts[name.lower()] == 1}
+        return by_name | {slug: slug for slug in self.team_names}
+
+    @cached_property
+    def role_choices(self) -> list[tuple[str, str]]:
+        return [(role, label.partition(":")[0]) for role, label in list_role_choices()]
+
+    def clean(self) -> None:
+        if "addresses" not in self.cleaned_data:
+            return
+        pasted = addresses.parse(self.cleaned_data["addresses"], self.team_slugs)
+        emails = list(filter(_is_address, pasted.by_email))
+        if unread := [*pasted.stray_texts, *(email for email in pasted.by_email if email not in emails)]:
+            self.add_error("addresses", f"Not an e-mail address: {'; '.join(unread)}. Correct or remove it.")
+        elif not 0 < len(emails) <= MAX_PEOPLE:
+            self.add_error("addresses", f"Enter 1 to {MAX_PEOPLE} addresses.")
+        if len(emails) <= MAX_PEOPLE:
+            accounts = Person.objects.alias(address=Lower("email")).filter(address__in=emails, is_machine=False)
+            holders = {person.email.lower(): person for person in accounts.order_by("is_active", "-pk")}
+            self.rows = [InviteeForm(self, pasted.by_email[email], holders.get(email)) for email in emails]
+
+
+def _build_action_field(holder: Person) -> forms.Field:
+    choices = [(SKIP, "Leave them out"), (CREATE, "Create a second account")]
+    account = f"{holder.name} ({holder.username})"
+    if holder.is_active:
+        label = f"{account} already has this address."
+        return forms.ChoiceField(label=label, choices=choices, initial=SKIP, widget=forms.RadioSelect)
+    return forms.ChoiceField(
+        label=f"{account} has this address, and is deactivated.",
+        help_text="A reactivated account keeps its name and history. It gets only the roles and teams chosen here.",
+        choices=[(REACTIVATE, "Reactivate and invite"), *choices],
+        error_messages={"required": "Choose what happens to this account."},
+        widget=forms.RadioSelect,
+    )
+
+
+def _is_address(text: str) -> bool:
+    try:
+        EmailValidator()(text)
+    except forms.ValidationError:
+        return False
+    return True
+
+
+def _suggest_name(email: str) -> str:
+    return " ".join(re.split(r"[._]", email.rpartition("@")[0])).title()

@@ -1,0 +1,77 @@
+"""Invites several people. The page shows what it has read before anything is sent."""
+
+from http import HTTPStatus
+
+from django.contrib import messages
+from django.db import transaction
+from django.http import HttpResponse
+from django.shortcuts import redirect, render
+from django.views.decorators.cache import never_cache
+
+from console.accounts.invitation_forms import REACTIVATE, SKIP, InvitationForm, InviteeForm
+from console.accounts.people import describe_invitation
+from console.accounts.people_forms import parse_access
+from console.current_user import get_user
+from console.forms.common import add_form_errors
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.models import Person, Team
+from registry.models.reorganisations import select_unmerged_teams
+from registry.services import locks
+from registry.services.accounts import invitations, people
+from registry.services.catalog import entries
+from registry.support.errors import DomainError
+
+MAX_SUGGESTIONS = 500
+
+
+@never_cache
+def invite(request: PageRequest) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_people_manager(by)
+    form = InvitationForm(request.POST if request.method == "POST" else None)
+    if form.is_valid() and all(row.is_valid() for row in form.rows):
+        rows = [row for row in form.rows if row.chosen_action != SKIP]
+        if not rows:
+            messages.info(request, "No one was invited.")
+            return redirect("people")
+        if _invite_all(rows, parse_access(form.cleaned_data), by):
+            recipients = rows[0].email if len(rows) == 1 else f"each of the {len(rows)} people"
+            messages.success(request, describe_invitation(recipients))
+            return redirect("people")
+    context = {
+        "form": form,
+        "has_shared_access": form.is_bound and set(form.changed_data) - {"addresses"},
+        "team_names": select_unmerged_teams().values_list("name", flat=True)[:MAX_SUGGESTIONS],
+    }
+    has_errors = form.errors or any(row.errors for row in form.rows)
+    status = HTTPStatus.BAD_REQUEST if has_errors else HTTPStatus.OK
+    return render(request, "console/accounts/invite.html", context, status=status)
+
+
+@transaction.atomic
+def _invite_all(rows: list[InviteeForm], shared: people.Access, by: Person) -> bool:
+    """Invite everyone, or no one. A refusal is added to its row."""
+    # People are locked before the audit log. The administrator's lock also makes a second click wait for the first.
+    locks.lock_people([by.pk, *(row.holder.pk for row in rows if row.holder)])
+    for row in rows:
+        try:
+            _invite(row, row.add_own_access(shared), by)
+        except DomainError as error:
+            add_form_errors(row, error)
+            transaction.set_rollback(True)
+            return False
+    return True
+
+
+def _invite(row: InviteeForm, access: people.Access, by: Person) -> None:
+    for slug, name in row.new_teams.items():
+        if not Team.objects.filter(slug=slug).exists():
+            entries.save_team(slug=slug, name=name, by=by)
+    if row.holder and row.chosen_action == REACTIVATE:
+        invitations.invite_back(row.holder, access, by=by)
+    elif row.holder is None and Person.objects.filter(email__iexact=row.email, is_machine=False).exists():
+        raise DomainError(f"{row.email} has just been invited.", "Send the form again for the others.")
+    else:
+        username = invitations.choose_username(row.email)
+        people.invite(username=username, name=row.cleaned_data["name"], email=row.email, access=access, by=by)

@@ -1,0 +1,109 @@
+"""Several people are invited in one form."""
+
+from datetime import timedelta
+
+import pytest
+from django.test import Client
+from django.utils import timezone
+
+from registry.models import Delegation, Person, Team
+from registry.services.accounts import delegations, invitations, people, tokens
+from registry.services.accounts.people import Access
+from registry.support.errors import Conflict
+from tests.api.conftest import make_token_client
+from tests.change_sets.steps import deliver_mails
+from tests.console.accounts.steps import NEW_PASSWORD_FORM, get_mailed_link, invite, list_person_events, submit_password
+from tests.console.browsing import form, sign_in, text
+
+PAGE = "/people/invite/"
+
+
+def describe(email):
+    person = Person.objects.get(email=email)
+    return [person.username, person.name, *people.get_access(person).to_event_data().values()]
+
+
+def test_each_person_gets_their_own_teams_and_one_mail(ada, catalog):
+    pasted = "Novak, Nina <Nina@example.com>; nina@EXAMPLE.com; ada@example.org\nTom Tan\ttom@example.com\tPayments"
+    nina = {"teams": "checkout, Data lab", "is_lead": "on", "adds_teams": "on"}
+
+    page = invite(sign_in(ada), pasted, nina, {"role": "approvers"}, roles="architects")
+
+    assert "each of the 3 people" in text(page)
+    led = ["checkout", "data-lab"]
+    assert describe("nina@example.com") == ["nina", "Nina Novak", ["architects"], led, led, False]
+    assert describe("ada@example.org") == ["ada2", "Ada", ["approvers", "architects"], [], [], False]
+    assert describe("tom@example.com") == ["tom", "Tom Tan", ["architects"], ["payments"], [], False]
+    assert sorted(mail.to[0] for mail in deliver_mails()) == ["ada@example.org", "nina@example.com", "tom@example.com"]
+
+
+@pytest.mark.parametrize(
+    ("changes", "field"),
+    [
+        ({"name": "a\u202eb"}, "name"),
+        ({"name": ""}, "name"),
+        ({"role": "kings"}, "role"),
+        ({"teams": "Paymnets"}, "teams"),
+        ({"teams": "?", "adds_teams": "on"}, "teams"),
+        ({"teams": "a\x00"}, "teams"),
+        ({"is_lead": "on"}, "teams"),
+    ],
+)
+def test_one_wrong_row_invites_nobody(ada, changes, field):
+    page = invite(sign_in(ada), "nina@example.com tom@example.com", {"teams": "Lab", "adds_teams": "on"}, changes)
+
+    assert [list(row.errors) for row in page.context["form"].rows] == [[], [field]]
+    assert (page.status_code, list_person_events(), Team.objects.count()) == (400, [], 0)
+
+
+def test_what_cannot_be_sent_is_explained(ada, settings):
+    client = sign_in(ada)
+
+    assert "Not an e-mail address: Bob; tom@example." in text(invite(client, "nina@example.com; Bob; tom@example"))
+    assert "Enter 1 to 100" in text(invite(client, " ".join(f"p{number}@example.com" for number in range(101))))
+    assert list(invite(client, "nina@example.com", roles="kings").context["form"].errors) == ["roles"]
+    settings.PUBLIC_URL = ""
+    assert "PUBLIC_URL" in text(invite(client, "nina@example.com"))
+    assert list_person_events() == []
+
+
+def test_nobody_is_invited_unseen_or_twice(ada):
+    client = sign_in(ada)
+    fields = form(client.post(PAGE, {"addresses": "nina@example.com"}))
+
+    assert client.post(PAGE, fields | {"addresses": "nina@example.com, tom@example.com"}).status_code == 200
+    assert list_person_events() == []
+    assert [client.post(PAGE, fields).status_code for _ in range(2)] == [302, 200]
+    assert list_person_events() == ["invited"]
+
+
+def test_an_address_gets_a_second_account_only_on_request(ada, ann):
+    client = sign_in(ada)
+
+    assert f"{ann.name} (ann) already has this address." in text(client.post(PAGE, {"addresses": ann.email.upper()}))
+    assert "No one was invited" in text(invite(client, ann.email, roles="approvers"))
+    assert list_person_events() == []
+    invite(client, ann.email, {"action": "create"})
+    assert list_person_events() == ["invited"]
+
+
+def test_a_deactivated_person_comes_back_with_nothing_of_their_old_access(ada, ann, cora, catalog):
+    script = make_token_client(tokens.issue_personal(name="CI", person=ann, by=ann)[1])
+    people.change_access(ann, Access(frozenset({"approvers"}), frozenset({"checkout"})), by=ada)
+    now = timezone.now()
+    delegations.delegate(to=ann, starts_at=now, ends_at=now + timedelta(days=3), reason="Holiday", by=cora)
+    Person.objects.filter(pk=ann.pk).update(is_superuser=True, is_active=False)
+
+    assert "Choose what happens to this account" in text(invite(sign_in(ada), ann.email))
+    invite(sign_in(ada), ann.email, {"action": "reactivate", "teams": "Payments"})
+
+    assert describe(ann.email) == ["ann", ann.name, [], ["payments"], [], False]
+    assert not Person.objects.get(pk=ann.pk).is_superuser
+    assert Delegation.objects.get().revoked_at
+    assert (script.get("/api/v1/integrations").status_code, submit_password(Client(), "ann").status_code) == (401, 400)
+    assert Client().post(get_mailed_link(), NEW_PASSWORD_FORM).status_code == 302
+
+
+def test_an_active_person_is_not_invited_back(ada, ann):
+    with pytest.raises(Conflict, match="is active again"):
+        invitations.invite_back(ann, Access(), by=ada)
