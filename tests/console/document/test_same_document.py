@@ -97,6 +97,7 @@ def test_each_signed_sentence_is_printed_and_no_other_word(name, approved, cora)
     assert list_misplaced(page, read_chapters(name, cora), ".block-body p:not(.policy-picture p), .block-body dt") == []
     paragraphs = docx.Document(io.BytesIO(download("docx", cora))).paragraphs
     chapters = "\n".join(paragraph.text for paragraph in paragraphs).split("History and approval")[1]
+    chapters = chapters.replace("(nothing stated)", "")  # stands beside the heading of an empty chapter
     assert {word for word in chapters.split() if word not in page.get_text()} <= {"Parties", "Example"}
 
 
@@ -113,6 +114,8 @@ def test_each_paragraph_follows_its_values_under_the_templates_heading(name, pag
         block, words = paragraph.find_previous(class_="doc-block"), read_text(paragraph)
         [above] = [section.partition(words)[0] for section in sections if words in section]
         heading = headings_without_texts.get(block["data-pointer"].rpartition(".")[2])
+        if re.fullmatch(r"topics\[.*\]\.retry", block["data-pointer"]):
+            heading = "Message retries"
         signs = [heading] if heading else MARKER.findall(block.get_text())
         assert any(sign in above for sign in signs), block["data-pointer"]
         if contract := block.find_parent(class_="contract"):

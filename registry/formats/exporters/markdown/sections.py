@@ -122,6 +122,8 @@ def write_events(record: DesignRecord) -> Iterator[Piece]:
         ("Topic/Queue", "Partitions", "Retention", "Consumers", "Producer"), topics, optional=optional_columns
     )
     yield BlockEnd("topics")
+    for _, pointer in locate_items(record.topics, "topics"):
+        yield BlockEnd(f"{pointer}.retry")
     yield write_heading(3, "4.3 Ordering Guarantees")
     order = [
         (escape_name(ordering.topic), GUARANTEES.get(ordering.guarantee or ""), ordering.scope, ordering.notes)
