@@ -12,7 +12,7 @@ from tests.e2e import whole_record
 from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 ADDRESS = f"/integrations/{whole_record.SLUG}"
 RETRIES = "contracts.0.policy.retry.max_retries"
 LAPTOP = {"width": 1366, "height": 800}

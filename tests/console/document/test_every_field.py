@@ -33,6 +33,7 @@ def read_stored(address):
     return content
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.slow
 @pytest.mark.parametrize("section", SECTIONS)
 def test_each_field_can_be_changed_and_is_shown(section, draft, ann):

@@ -51,6 +51,7 @@ def test_repairs_leave_nothing_of_their_rule_in_its_case() -> None:
     assert len(repaired_codes) >= 30
 
 
+@pytest.mark.long("sweeps")
 @given(records())
 @example(documents.parse({"monitoring": {"metrics": [{"name": "error rate"}, {"name": "error rate"}]}}))
 def test_repairs_work_in_any_record(record: DesignRecord) -> None:
