@@ -49,7 +49,10 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     content = _read_content(newest, by) if newest else None
     may_read = content is not None if newest else permissions.may_read_messages(by, letter_source.pk)
     quiet_for = timezone.now() - letter_group.last_at
+    latest = letter_source.letters.filter(group=letter_group, died_at=letter_group.last_at).first() or newest
+    is_time_known = latest is None or latest.is_failure_time_known
     context = {
+        "is_time_known": is_time_known,
         "source": letter_source,
         "group": letter_group,
         "trend": small_charts.draw_trend(trend, with_axes=True),
@@ -61,6 +64,7 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         "advice": advise(
             open_count=letter_group.opened,
             quiet_for=quiet_for,
+            is_time_known=is_time_known,
             clause=clause,
             fails_schema=bool(newest and newest.schema_problem),
         ),

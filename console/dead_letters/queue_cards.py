@@ -1,20 +1,26 @@
-"""What the matching messages share, as cards in which each value is a filter."""
+"""The fields that tell the matching messages apart, as cards in which each value is a filter."""
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from django.utils.safestring import SafeString
 
 from console.charts import small_charts
 from console.dead_letters.letter_filters import LABELS, LetterFilters
-from registry.dead_letters.content import search_terms
+from registry.dead_letters.content import search_terms, shared_values
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.content.search_terms import Term
 from registry.dead_letters.content.shared_values import MAX_VALUES, SharedField
-from registry.models import DeadLetter, DeadLetterGroup
+from registry.dead_letters.content.visible_fields import VisibleFields
+from registry.models import DeadLetter, DeadLetterSource
+from registry.support.shortening import shorten
 
 COLUMNS = ("consumer", "origin", "event_type")
+ERROR_COLUMNS = ("error_class", "message", "reason")
+MAX_CARDS = 8
+MAX_COMMON = 50
+ReadLetters = dict[DeadLetter, VisibleFields]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -26,7 +32,6 @@ class Bar:
     """The page's filters with this value."""
     opposite_query: str = ""
     """The filters without this value, to see what the other messages share."""
-    group: DeadLetterGroup | None = None
 
     @property
     def drawing(self) -> SafeString:
@@ -38,52 +43,63 @@ class Card:
     title: str
     bars: list[Bar]
     has_other_values: bool
-    path: str = ""
-
-    @property
-    def is_common(self) -> bool:
-        """Whether it tells no messages apart."""
-        return all(bar.count == bar.total for bar in self.bars)
-
-    @property
-    def has_one_value(self) -> bool:
-        """Such a card says little, so it comes last."""
-        return len(self.bars) == 1
+    is_common: bool
+    """Whether it tells no messages apart."""
 
 
-def build_error_card(sample: list[DeadLetter], filters: LetterFilters) -> Card:
-    counts = Counter(letter.group_id for letter in sample)
-    most_frequent = dict(counts.most_common(MAX_VALUES))
-    groups = DeadLetterGroup.objects.in_bulk(most_frequent)
-    bars = []
-    for key, count in most_frequent.items():
-        query = filters.change(group=str(key)).query
-        bars.append(Bar(label=groups[key].title, count=count, total=len(sample), query=query, group=groups[key]))
-    return Card("Error", bars, len(counts) > len(bars))
+@dataclass(frozen=True, slots=True)
+class FieldCards:
+    varied: list[Card]
+    common: list[Card]
+    read_count: int
 
 
-def build_field_card(field: SharedField, total: int, filters: LetterFilters) -> Card:
+def build(source: DeadLetterSource, sample: list[DeadLetter], filters: LetterFilters) -> FieldCards:
+    fields_by_key = shared_values.read_fields(source, sample)
+    messages = {letter: fields_by_key[letter.pk] for letter in sample if letter.pk in fields_by_key}
+    fields = list_shared_fields(messages)
+    columns = [name for name in COLUMNS if not any(_repeats_column(field, name, messages) for field in fields)]
+    cards = list(_build_column_cards(sample, columns, filters))
+    cards += [_build_field_card(field, len(messages), filters) for field in fields]
+    varied = sorted((card for card in cards if not card.is_common), key=lambda card: len(card.bars) == 1)
+    common = [card for card in cards if card.is_common]
+    return FieldCards(shorten(varied, MAX_CARDS, "fields"), shorten(common, MAX_COMMON, "fields"), len(messages))
+
+
+def list_shared_fields(messages: ReadLetters) -> list[SharedField]:
+    """Leave out the fields from which the error was read."""
+    fields = shared_values.count(messages.values())
+    return [field for field in fields if not any(_repeats_column(field, name, messages) for name in ERROR_COLUMNS)]
+
+
+def _repeats_column(field: SharedField, column: str, messages: ReadLetters) -> bool:
+    for letter, message in messages.items():
+        if message.values.get(field.path) and message.values[field.path] != [getattr(letter, column)]:
+            return False
+    return True
+
+
+def _build_field_card(field: SharedField, total: int, filters: LetterFilters) -> Card:
     bars = []
     for term, count in field.counts:
         query = _add_term(filters, term)
-        opposite_query = _add_term(filters, replace(term, is_negated=not term.is_negated))
+        opposite_query = _add_term(filters, term.negate())
         bars.append(Bar(label=_label(term), count=count, total=total, query=query, opposite_query=opposite_query))
-    return Card(field.name, bars, field.has_other_values, field.path)
+    return Card(field.title, bars, field.has_other_values, field.is_common)
 
 
-def build_column_cards(sample: list[DeadLetter], filters: LetterFilters, others: list[Card]) -> Iterator[Card]:
-    """Yield the consumers, origins and event types, if they differ and no other card has them."""
-    shown_counts = [{bar.label: bar.count for bar in card.bars} for card in others]
-    for column in COLUMNS:
-        counts = Counter(getattr(letter, column) for letter in sample)
+def _build_column_cards(sample: list[DeadLetter], columns: list[str], filters: LetterFilters) -> Iterator[Card]:
+    earlier_texts = []
+    for column in columns:
+        texts = [getattr(letter, column) for letter in sample]
+        counts = Counter(text for text in texts if text and HIDDEN not in text)
+        if not counts or texts in earlier_texts:
+            continue
+        earlier_texts.append(texts)
         bars = []
         for text, count in counts.most_common(MAX_VALUES):
-            if text and HIDDEN not in text:
-                query = filters.change(**{column: text}).query
-                bars.append(Bar(label=text, count=count, total=len(sample), query=query))
-        if bars and len(counts) > 1 and dict(counts) not in shown_counts:
-            shown_counts.append(dict(counts))
-            yield Card(LABELS[column], bars, len(counts) > len(bars))
+            bars.append(Bar(label=text, count=count, total=len(sample), query=filters.change(**{column: text}).query))
+        yield Card(LABELS[column], bars, len(counts) > len(bars), is_common=len(counts) == 1)
 
 
 def _add_term(filters: LetterFilters, term: Term) -> str:

@@ -7,6 +7,7 @@ from django.db.models import QuerySet
 
 from console.dead_letters import search_notes, statuses
 from console.dead_letters.letter_filters import LetterFilters
+from console.dead_letters.queue_cards import COLUMNS, ERROR_COLUMNS
 from registry.dead_letters.content import shared_values
 from registry.dead_letters.redrives.selector import MAX_COUNTED, MAX_MS, limit_duration
 from registry.design.record.findings import Problem
@@ -15,7 +16,7 @@ from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Invalid
 
 PAGE_SIZE = 50
-SAMPLE_COLUMNS = ("size", "died_at", "group", "consumer", "origin", "event_type")
+SAMPLE_COLUMNS = ("size", "died_at", "harvested_at", "group", *COLUMNS, *ERROR_COLUMNS)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,13 +7,12 @@ from django.db.models import OuterRef, Subquery
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
-from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
 from console.charts import small_charts
 from console.current_user import get_user
-from console.dead_letters import letter_filters, queue_cards, queue_matches, queue_rows, statuses
+from console.dead_letters import letter_filters, queue_cards, queue_errors, queue_matches, queue_rows, statuses
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import MAX_COUNT, find_clauses, get_readable_source
 from console.error_pages import get_status, list_problems
@@ -23,9 +22,8 @@ from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import destinations, trends
-from registry.dead_letters.advice import STILL_FAILING
 from registry.dead_letters.collection import first_look, reading_modes
-from registry.dead_letters.content import search_terms, shared_values
+from registry.dead_letters.content import search_terms
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.models import (
@@ -39,7 +37,6 @@ from registry.support.shortening import shorten
 
 MAX_REDRIVES = 5
 MAX_CAUSES = 10
-MAX_CARDS = 11
 State = DeadLetter.State
 
 
@@ -51,6 +48,8 @@ class SelectionForm(ActionForm):
 @never_cache
 @require_safe
 def queue(request: PageRequest, source: int) -> HttpResponse:
+    if request.htmx and "cards" in request.GET:
+        return _render_cards(request, get_readable_source(source, get_user(request)))
     return render_page(request, get_object_or_404(DeadLetterSource.objects.with_related(), pk=source))
 
 
@@ -67,7 +66,7 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     by, typed = get_user(request), SelectionForm.read(request)
     may_read = permissions.may_read_messages(by, source.pk)
     may_keep = permissions.may_manage_sources(by, source.owner)
-    context = _describe_source(source) | _describe_causes(source)
+    context = _describe_source(source)
     context |= {
         "may_read": may_read,
         "may_keep": may_keep,
@@ -79,6 +78,8 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     }
     if may_read:
         context |= _describe_matches(request, source)
+    if not context.get("rows"):
+        context |= _describe_causes(source)
     # Otherwise this page doesn't ask the broker, so that it opens while the broker is down.
     if "added" in request.GET and may_keep:
         context["proposed_queues"] = destinations.propose(source)
@@ -88,12 +89,10 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
 
 def _describe_source(source: DeadLetterSource) -> dict[str, Any]:
     levels = trends.load_source_levels(source)
-    last_at = source.groups.values_list("last_at", flat=True).first()
     redrives = source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")
     return {
         "source": source,
-        "last_at": last_at,
-        "is_failing": last_at and timezone.now() - last_at < STILL_FAILING,
+        "latest": source.letters.only("source", "died_at", "harvested_at").first(),
         "duplicate_count": source.letters.filter(IS_POSSIBLE_DUPLICATE).count(),
         "risk": reading_modes.describe_risk(source, source.mode),
         "depths": small_charts.draw_depths(levels),
@@ -104,7 +103,7 @@ def _describe_source(source: DeadLetterSource) -> dict[str, Any]:
 
 
 def _describe_causes(source: DeadLetterSource) -> dict[str, Any]:
-    """These figures cover all messages, and are also for people who may not read them."""
+    """These figures cover all messages. They are for a page that lists none, also for lack of rights."""
     newest = DeadLetter.objects.filter(group=OuterRef("pk"), state=State.OPEN).order_by("-died_at", "-pk").values("pk")
     all_groups: Any = source.groups.filter(letters__gt=0).order_by("-open_letters", "-pk")
     opened = count_capped(select_undecided("group"), up_to=MAX_COUNT)
@@ -120,16 +119,26 @@ def _describe_causes(source: DeadLetterSource) -> dict[str, Any]:
     }
 
 
-def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[str, Any]:
+def _load_matches(request: PageRequest, source: DeadLetterSource) -> tuple[LetterFilters, queue_matches.Matches]:
     filters = LetterFilters.from_query(request.GET, source)
     filters = filters.change(state=filters.state or "open")
-    matches = queue_matches.load(source, filters, get_user(request), read_cursor(request.GET))
-    fields = shared_values.read_fields(source, matches.sample).values()
-    cards = [queue_cards.build_field_card(field, len(fields), filters) for field in shared_values.count(fields)]
-    varied_cards = sorted((card for card in cards if not card.is_common), key=lambda card: card.has_one_value)
-    common_cards = [card for card in cards if card.is_common]
-    rows = queue_rows.build_rows(source, matches.page.rows, [card.path for card in varied_cards or common_cards])
-    column_cards = queue_cards.build_column_cards(matches.sample, filters, cards)
+    return filters, queue_matches.load(source, filters, get_user(request), read_cursor(request.GET))
+
+
+def _render_cards(request: PageRequest, source: DeadLetterSource) -> HttpResponse:
+    """The cards decrypt ten times as many messages as the list, so the page loads them afterwards."""
+    filters, matches = _load_matches(request, source)
+    context = {
+        "filters": filters,
+        "matches": matches,
+        "field_cards": queue_cards.build(source, matches.sample, filters),
+    }
+    return render(request, "console/dead_letters/queue/fields.html", context)
+
+
+def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[str, Any]:
+    filters, matches = _load_matches(request, source)
+    rows = queue_rows.build_rows(source, matches.page.rows)
     group_id = parse_number(filters.texts["group"])
     return {
         "filters": filters,
@@ -140,12 +149,8 @@ def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[st
         "problems": matches.problems,
         "search": matches.search,
         "max_counted": MAX_COUNTED,
-        "read_count": len(fields),
-        "error_card": queue_cards.build_error_card(matches.sample, filters),
-        "cards": shorten(
-            sorted([*column_cards, *varied_cards], key=lambda card: card.has_one_value), MAX_CARDS, "fields"
-        ),
-        "common_cards": shorten(common_cards, MAX_CARDS, "fields"),
+        "errors": queue_errors.build_bars(source, matches.sample, filters) if rows else [],
+        "field_cards": queue_cards.build(source, matches.sample, filters) if "cards" in request.GET else None,
         "any_term_query": filters.change(search=str(search_terms.join(filters.clauses, needs_all=False))).query,
         "rows": rows,
         "has_notes": any(row.note for row in rows),

@@ -61,7 +61,8 @@ RABBITMQ = Description(
         " set delivery-limit to -1."
     },
     look_risk="The messages are delivered to the registry and put back. They are marked as redelivered, and may"
-    " change their place in the queue. A look is refused if the queue might drop a message for it.",
+    " change their place in the queue."
+    " If the queue could drop a message that is put back, the registry reads none.",
     delivery_counting_kinds=(QUORUM,),
     blind_spot="RabbitMQ only counts a queue's messages, so one hung consumer of several can go unseen.",
     has_management_api=True,

@@ -20,17 +20,20 @@ class Advice:
     reason: str
 
 
-def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fails_schema: bool) -> Advice:
+def advise(
+    *, open_count: int, quiet_for: timedelta, clause: Clause | None, fails_schema: bool, is_time_known: bool = True
+) -> Advice:
     """Recommend an action for the open messages of one cause, by its last failure, the design and their schema."""
     if not open_count:
         return Advice("nothing", "Nothing to do", "No message of this cause is open.")
     if clause and clause.action == "skip_as_duplicate":
         return Advice("archive", "Set them aside", "The design says that such messages were processed already.")
     if quiet_for < STILL_FAILING:
+        verb = "failed" if is_time_known else "were collected"
         return Advice(
             "wait",
             "Fix the cause first",
-            "Messages failed in the last ten minutes. If you have fixed it since, you can redrive them.",
+            f"Messages {verb} in the last ten minutes. If you have fixed it since, you can redrive them.",
         )
     if fails_schema:
         return Advice("edit", "Correct the messages", "They don't match the schema in the design and would fail again.")

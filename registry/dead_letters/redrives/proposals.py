@@ -11,11 +11,13 @@ from registry.brokers import BROKERS
 from registry.dead_letters import destinations
 from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.own_places import QueueFinder, simplify
+from registry.dead_letters.content import payloads, suggestions
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.redrives import targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, refresh_stale
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, SourceDestination
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload, Person, SourceDestination
+from registry.support.sealing import SourceCipher
 from registry.support.shortening import shorten, widen
 
 MAX_QUESTIONS = 20
@@ -46,6 +48,8 @@ class Question:
     cause: DeadLetterGroup | None = None
     options: tuple[Option, ...] = ()
     answer: Option | None = None
+    origin_header: str = ""
+    """A header or field that seems to name the origin, but isn't mapped."""
 
 
 def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> list[Question]:
@@ -74,7 +78,16 @@ def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> l
     for question in questions:
         question.cause = causes.get(cause_ids[question.key])
         question.options += tuple(proposer.list_options(question))
+        if not question.origin:
+            question.origin_header = _suggest_origin_header(source, question.example)
     return questions
+
+
+def _suggest_origin_header(source: DeadLetterSource, letter_id: int) -> str:
+    if payloads.find_decryption_problem(source):
+        return ""
+    payload = payloads.try_decrypt(Payload.objects.filter(pk=letter_id).first(), SourceCipher(source.sealed_key))
+    return str(suggestions.suggest(source, [payload]).get("origin_header", "")) if payload else ""
 
 
 def preview(source: DeadLetterSource, questions: Iterable[Question], *, by: Person) -> targets.Choices:

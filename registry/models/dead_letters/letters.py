@@ -21,6 +21,11 @@ _WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
 """A word that isn't quoted."""
 
 
+def strip_package(error_class: str) -> str:
+    qualified_name = re.fullmatch(r"(?:\w+\.)+([\w$+]+)", error_class)
+    return qualified_name[1] if qualified_name else error_class
+
+
 class DeadLetterGroup(models.Model):
     """Dead letters of a source with the same cause: one error, ignoring the parts that differ from case to case."""
 
@@ -59,10 +64,7 @@ class DeadLetterGroup(models.Model):
     @property
     def title(self) -> str:
         """The class of the root exception without its package, or else the error, or the broker's reason."""
-        error_class = self.root_class or self.error_class
-        qualified_name = re.fullmatch(r"(?:\w+\.)+([\w$+]+)", error_class)
-        if qualified_name:
-            return qualified_name[1]
+        error_class = strip_package(self.root_class or self.error_class)
         return error_class or self.summary or self.reason or "Unknown cause"
 
     @property
@@ -306,6 +308,10 @@ class DeadLetter(models.Model):
     def own_id(self) -> str:
         """The ID that the producer gave it, or ""."""
         return "" if self.wire_id.startswith(GENERATED_ID) else self.wire_id
+
+    @property
+    def is_failure_time_known(self) -> bool:
+        return self.died_at != self.harvested_at
 
     @property
     def is_undecided(self) -> bool:

@@ -2,6 +2,7 @@
 
 import json
 import uuid
+from urllib.parse import parse_qs
 
 import msgpack
 import pytest
@@ -52,11 +53,12 @@ class Queue:
         return fields | {"_watermill_message_uuid": str(uuid.uuid4())}
 
     def open(self, link="", **query):
-        """Return the page once its search has ended."""
-        page = self.browser.get(self.url + link, query)
+        """Return the page with its cards, once its search has ended."""
+        query = parse_qs(link.removeprefix("?")) | query | {"cards": 1}
+        page = self.browser.get(self.url, query)
         if page.context["search"] and page.context["search"].remaining:
             content_search.continue_searches()
-            page = self.browser.get(self.url + link, query)
+            page = self.browser.get(self.url, query)
         return page
 
     def open_dialog(self, **query):

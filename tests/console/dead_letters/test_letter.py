@@ -238,7 +238,7 @@ def test_lone_surrogates_cause_no_error(source: DeadLetterSource, oncall: Person
 
 def test_download_requires_a_reason_and_is_logged(letter: DeadLetter, oncall: Person) -> None:
     client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
-    assert "Download with hidden values" in text(client.get(address))
+    assert "Download the original, unmasked" in text(client.get(address))
     rejected = client.post(address, {"act": "download", "why": " "})
     assert (rejected.status_code, SECRET in rejected.content.decode()) == (400, False)
     assert not Event.objects.filter(kind="letter.downloaded").exists()

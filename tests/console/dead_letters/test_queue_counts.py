@@ -119,7 +119,7 @@ def test_fields_of_the_same_name_are_told_apart_and_combine(queue):
         )
     )
     assert read_count(queue.open(select(queue.open(), ".shared-without")[0]["href"])) == 1
-    count, link = read_cards(queue.open())["$.type", "a"]
+    count, link = read_cards(queue.open())["type", "a"]
     assert count == read_count(queue.open(link)) == 3
     count, link = read_cards(queue.open(link))["data.type", "a"]
     assert count == read_count(queue.open(link)) == 1

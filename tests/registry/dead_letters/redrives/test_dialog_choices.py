@@ -46,7 +46,7 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     run_cycles(start_redrive())
     browser = sign_in(ops_on_call)
     for page in (open_retry(browser), browser.get(reverse("source", args=[source.pk]), {"state": "retrying"})):
-        assert letter.wire_id in text(page) and '"order": "A-17"' in text(page) and "kim@" not in text(page)
+        assert letter.wire_id in text(page) and "A-17" in text(page) and "kim@" not in text(page)
     assert "A-17" not in text(open_retry(sign_in(mallory)))
 
 
@@ -54,6 +54,7 @@ def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on
     letters.create_letter(source, headers=(("error", "No price"), ("original_queue", stream.name)))
     browser = sign_in(ops_on_call)
     dialog = open_dialog(browser, **{"to:none": stream.name})
+    assert "original_queue seems to say where it failed" in text(dialog)
     assert "teams to name it under Header mapping" in text(dialog)
     assert "error No price" in text(dialog).partition("What the consumer receives")[2]
     submit(browser, dialog, "retry", act="send")

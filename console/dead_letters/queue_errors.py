@@ -1,0 +1,63 @@
+"""The errors of the matching messages, each with an example and its trend. Nothing is decrypted for them."""
+
+from dataclasses import dataclass
+
+from django.utils.safestring import SafeString
+
+from console.charts import small_charts
+from console.dead_letters.letter_filters import LetterFilters
+from console.dead_letters.letters import find_clauses
+from console.dead_letters.queue_cards import Bar
+from registry.dead_letters import trends
+from registry.dead_letters.redrives.route import Clause, load_route
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource
+from registry.support.shortening import shorten
+
+MAX_ERRORS = 8
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ErrorBar(Bar):
+    group: DeadLetterGroup
+    example: str
+    trend: SafeString
+    is_time_known: bool
+    clause: Clause | None
+    has_namesake: bool
+
+
+def build_bars(source: DeadLetterSource, sample: list[DeadLetter], filters: LetterFilters) -> list[ErrorBar]:
+    members: dict[int, list[DeadLetter]] = {}
+    for letter in sample:
+        members.setdefault(letter.group_id, []).append(letter)
+    keys = shorten(sorted(members, key=lambda key: -len(members[key])), MAX_ERRORS, "errors")
+    groups, group_trends = DeadLetterGroup.objects.in_bulk(keys), trends.load_group_trends(keys)
+    titles = [group.title for group in groups.values()]
+    clauses = find_clauses(load_route(source), [members[key][0].pk for key in keys])
+    bars = []
+    for key in keys:
+        group, newest = groups[key], members[key][0]
+        example = _choose_example(newest, group)
+        has_class = bool(group.root_class or group.error_class)
+        bars.append(
+            ErrorBar(
+                label=group.title if has_class else example or group.title,
+                example=example if has_class else "",
+                count=len(members[key]),
+                total=len(sample),
+                query=filters.change(group=str(key)).query,
+                group=group,
+                trend=small_charts.draw_trend(group_trends[key]),
+                is_time_known=newest.is_failure_time_known,
+                clause=clauses.get(newest.pk),
+                has_namesake=titles.count(group.title) > 1,
+            )
+        )
+    return bars
+
+
+def _choose_example(letter: DeadLetter, group: DeadLetterGroup) -> str:
+    """If a library wrapped the exception, only the group has the text of the root cause."""
+    if group.root_class not in ("", letter.error_class):
+        return group.example or letter.message
+    return letter.message or group.example
