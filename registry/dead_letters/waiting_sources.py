@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, F, OuterRef
 
-from registry.models import DeadLetterSource, IndexedParty, Membership, Person, count_capped
+from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Membership, Person, count_capped
 from registry.models.dead_letters.letters import select_duplicates, select_open_since, select_undecided
 from registry.support.shortening import shorten
 
@@ -36,6 +36,8 @@ def select_longest_waiting(by: Person) -> Any:
     sources = sources.filter(since__isnull=False)
     sources = sources.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
     sources = sources.annotate(duplicates=count_capped(select_duplicates(), up_to=MAX_COUNT))
+    oldest = DeadLetter.objects.filter(source=OuterRef("pk"), died_at=OuterRef("since"))
+    sources = sources.annotate(is_since_collection=Exists(oldest.filter(harvested_at=F("died_at"))))
     sources = sources.only(
         "place", "integration__name", "integration__slug", "team__name", "team__slug", "broker__environment__name"
     )

@@ -56,7 +56,7 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[Task]:
         yield Task(
             LATE,
             source.since,
-            "oldest",
+            "oldest collected" if source.is_since_collection else "oldest",
             "warning",
             f"Dead letters of {source.owner.name}",
             source.broker.environment.name,

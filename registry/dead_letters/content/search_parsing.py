@@ -69,7 +69,8 @@ def _check_word(before: Token, word: Token, after: Token) -> None:
     is_foreign = name in search_terms.FOREIGN_WORDS or not re.search(r"[\w{}\[\]]", name)
     is_list = name == "in" and after.text.startswith("[")
     is_doubtful_not = name == "not" and before.kind in (Kind.AND, Kind.OR)
-    if is_list or is_doubtful_not or (is_foreign and after.kind in (Kind.CONDITION, Kind.OPEN)):
+    is_loose_minus = name == "-" and before.kind != Kind.CLOSE and not before.condition
+    if is_list or is_doubtful_not or is_loose_minus or (is_foreign and after.kind in (Kind.CONDITION, Kind.OPEN)):
         refuse(f"{word.text} {after.text}")
     if before.kind != Kind.NOT:
         return
@@ -83,12 +84,14 @@ def _check_word(before: Token, word: Token, after: Token) -> None:
 def _check_joint(earlier: list[Token], joint: Token, after: Token) -> None:
     """In `tenant!=nordic, baltic`, the word may be a second value."""
     before = earlier[-1]
-    if before.kind != Kind.CONDITION or before.text.startswith('"') or joint.text in ("AND", "&&"):
+    if before.kind != Kind.CONDITION or before.text.startswith('"'):
         return
     assert before.condition
     is_exclusion = earlier[-2].kind == Kind.NOT or search_terms.list_exclusions([before.condition])
     is_doubtful_word = after.kind == Kind.WORD and (is_exclusion or joint.kind == Kind.COMMA)
-    is_doubtful_phrase = after.kind == Kind.PHRASE and joint.text != "OR" and (is_exclusion or joint.kind == Kind.COMMA)
+    is_doubtful_phrase = (
+        after.kind == Kind.PHRASE and joint.text not in ("AND", "OR") and (is_exclusion or joint.kind == Kind.COMMA)
+    )
     if is_doubtful_word or is_doubtful_phrase:
         refuse(after.text, "Write several values as field=[a, b] or field!=[a, b], and words before the fields.")
 

@@ -20,7 +20,7 @@ _END = r"(?=[\s,;&|)]|$)"
 _FIELD = rf"(?:{NAME}(?<!:)|{_PHRASE})"
 _KEY = r"(?!\d)[\w$@#][\w.@#$-]*"
 _OPERATOR = r"[!<>=~]*[<>=≠][<>=~]*|!~"
-_VALUE = rf"(?:{_PHRASE}|(?![!'~^])[^\s,;&|()\[\]{{}}<>=≠{_QUOTES}]+(?:={{1,2}}(?=\)|$))?)"
+_VALUE = rf"(?:{_PHRASE}|(?![!'~^])[^\s,;&|()\[\]{{}}<>=≠\uff0c\uff1b、{_QUOTES}]+(?:={{1,2}}(?=\)|$))?)"
 _NEXT_CONDITION = rf"{_MINUS}?(?:{_FIELD}\s*(?:{_OPERATOR})|{_KEY}:|\()|(?i:not)\b"
 _SEPARATOR = r"\s*,\s*|\s+(?i:or)\s+"
 _LIST = rf"\s*{_VALUE}(?:(?:{_SEPARATOR}){_VALUE})*\s*"
@@ -120,6 +120,10 @@ def _read_comparison(head: re.Match[str]) -> Token:
     # An operator, a range or a regular expression of another search.
     if any(re.fullmatch(r"(?i:not)|[\d.*-]+\.\.[\d.*-]+|/[^/]+/", spelling) for spelling in spellings):
         refuse(text)
+    if head["key"] in ("is", "no") or (head["key"] and re.match(r"-\D", values[0])):
+        refuse(text, "Write field!=value, or field!=* for a missing field. The state has its own filter.")
+    if ":" in spellings[-1] and re.match(f",{_KEY}:", head.string[values.end() :]):
+        refuse(text, "Write several values as field=[a, b], or a space before the next field.")
     terms = [_read_value(field, spelling) for spelling in spellings]
     if head["key"] == "has":
         terms = [Term(None, term.value) if term.value and not term.is_pattern else refuse(text) for term in terms]

@@ -90,7 +90,7 @@ def build_url(place: str, job: RedriveJob) -> str:
     query = {"group": letter.group_id}
     return {
         "source": reverse("source", args=source),
-        "letters": reverse("source", args=source, query={"state": "all"}),
+        "letters": reverse("source", args=source, query={"state": "all", "cards": 1}),
         "filtered": reverse("source", args=source, query={"q": "CardError"}),
         "of-group": reverse("source", args=source, query=query),
         "letter": reverse("letter", args=[letter.pk]),

@@ -105,7 +105,7 @@ def build_url(page: str, dead: DeadLetter, job: RedriveJob) -> str:
         "home": "/",
         "dead-letters": reverse("dead-letters"),
         "source": reverse("source", args=source),
-        "letters": reverse("source", args=source, query={"state": "all"}),
+        "letters": reverse("source", args=source, query={"state": "all", "cards": 1}),
         "letters-of-group": reverse("source", args=source, query={"group": dead.group_id}),
         "letter": reverse("letter", args=[job.items.get().letter_id]),
         "letter-edit": reverse("letter-edit", args=[dead.pk]),

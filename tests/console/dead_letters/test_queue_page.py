@@ -45,7 +45,7 @@ def test_only_what_differs_gets_a_card_and_only_once(queue, newest):
 
 def test_a_row_has_the_key_the_error_and_named_values(queue, newest):
     row = read_texts(queue.open(), ".queue-rows tbody th")[0]
-    assert row == "order SO-4105 ValueError: order 4105 is odd schema (header): 2 country: DE"
+    assert row == "order SO-4105 ValueError: order 4105 is odd schema (header)=2 country=DE"
 
 
 def test_a_message_leads_to_the_others_of_its_cause(queue, newest):
@@ -73,6 +73,8 @@ def test_a_time_of_collection_is_not_called_a_failure(queue):
     for url in (queue.url, reverse("letter", args=[letter.pk]), reverse("cause", args=[queue.key, letter.group_id])):
         page = text(queue.browser.get(url))
         assert "collected just now" in page and "failed just now" not in page and "failing" not in page
+    queue.configure(open_since=letter.died_at)
+    assert "oldest collected just now" in text(queue.browser.get("/"))
 
 
 def test_the_time_of_the_broker_is_that_of_the_failure(queue, newest):

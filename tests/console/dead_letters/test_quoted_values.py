@@ -81,7 +81,7 @@ def test_no_page_export_or_endpoint_shows_the_value(letter: DeadLetter, oncall: 
     api, client = Client(headers={"authorization": f"Bearer {token}"}), sign_in(oncall)
     responses = [
         sign_in(mallory).get(reverse("source", args=source)),
-        *(client.get(reverse(page, args=source)) for page in ("source", "redrive-new")),
+        *(client.get(reverse(page, args=source), {"cards": 1}) for page in ("source", "redrive-new")),
         *(client.get(reverse(page, args=[letter.pk])) for page in ("letter", "letter-edit")),
         client.get(reverse("cause", args=[*source, letter.group_id])),
         *(client.get(reverse("letters-export", args=[*source, extension])) for extension in ("csv", "json")),

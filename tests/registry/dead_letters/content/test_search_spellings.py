@@ -82,6 +82,7 @@ def test_each_spelling_finds_what_was_meant(depth):
         *("tenant not in (nordic)", "tenant NOT IN [nordic]", "-tenant: nordic", "- tenant=nordic", "-nordic,baltic"),
         *("version:>2", "version:2..3", "a=1 b=2 OR c=3", "a=1 OR b=2 AND c=3", "(a=1", "a=1)", "()", "a=1 or", "NOT"),
         *("[tenant=nordic]", "items[0].sku!=a", "ten*!=nordic", "tenant!= version=3", "tenant!=“nordic", "no*dic", "*"),
+        *("tenant!=nordic AND baltic", "- nordic", "no:tenant", "is:open", "tenant:-nordic", "id!=urn:a,urn:b"),
         *("404 NOT FOUND", "-1042", "a=1 and not found", "•••••", "except tenant=nordic", "tenant not = nordic"),
         *("(" * 400 + "a" + ")" * 400, "--tenant=nordic", "tenant!='nordic", "tenant!=`nordic`", "a=1 xor b=2", '""'),
     ],
