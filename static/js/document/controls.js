@@ -59,9 +59,7 @@ export const controls = {
   build(description, blank) {
     const { kind, choices, answers = [], language } = description;
     if (choices) {
-      const options = [["", blank || "—"], ...choices, ...answers].map(
-        ([choice, label]) => new Option(label, choice),
-      );
+      const options = [["", blank || "—"], ...choices, ...answers].map(([choice, label]) => new Option(label, choice));
       return this.create("select", { className: "entry" }, ...options);
     }
     if (kind !== "prose" && kind !== "code") {

@@ -104,7 +104,7 @@ def build_url(page: str, dead: DeadLetter, job: RedriveJob) -> str:
     return {
         "home": "/",
         "dead-letters": reverse("dead-letters"),
-        "source": reverse("source", args=source),
+        "source": reverse("source", args=source, query={"state": "discarded"}),
         "letters": reverse("source", args=source, query={"state": "all", "cards": 1}),
         "letters-of-group": reverse("source", args=source, query={"group": dead.group_id}),
         "letter": reverse("letter", args=[job.items.get().letter_id]),

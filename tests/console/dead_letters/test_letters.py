@@ -115,8 +115,8 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
     with QueryLimit(40):
         page = by_ann.get(reverse("source", args=[source.pk]))
     page_text = text(page)
-    assert "TimeoutError Not covered by the design. 2 2 2 in the last day, 0 the day before" in page_text
-    assert "ValueError Not covered by the design. 1 1" in page_text
+    assert "TimeoutError 2 2 in the last day, 0 the day before" in page_text
+    assert "ValueError 1 1" in page_text
     assert "Redrive…" not in page_text
     assert "3 when last counted; at most 3" in page.content.decode()
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
@@ -367,7 +367,9 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     letters.create_letter(source, error_class="Throttled", message="HTTP 429 Too Many Requests")
     letters.create_letter(source, error_class="Teapot", message="HTTP 418")
     ledger.move(letters.create_letter(source, error_class="Old", message="HTTP 400"), State.ARCHIVED)
-    page_text = text(by_ann.get(reverse("source", args=[source.pk])))
+    url = reverse("source", args=[source.pk])
+    assert "Throttled The design says: Back off as Retry-After says" in text(by_ann.get(url))
+    page_text = text(by_ann.get(url, {"state": "done"}))
     assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in page_text
     assert "Teapot Not covered by the design." in page_text
     assert "Old No message waits for a redrive." in page_text
