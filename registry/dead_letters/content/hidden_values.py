@@ -3,7 +3,7 @@
 import base64
 import html
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
 from functools import cached_property
 from itertools import chain
@@ -11,7 +11,13 @@ from typing import Any
 
 from registry.dead_letters.content import hidden_parts, spellings
 from registry.dead_letters.content.hidden_dates import HiddenDates
-from registry.dead_letters.content.readings import Reading, TooManyReadings, list_readings
+from registry.dead_letters.content.readings import (
+    MAY_BE_ENCODED,
+    MIN_BASE64_LENGTH,
+    Reading,
+    TooManyReadings,
+    list_readings,
+)
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 
@@ -32,7 +38,16 @@ _PLAIN = re.compile(r"[\w .,:;@#/()+!?*-]*", re.ASCII)
 class HiddenValues:
     """Values that must not be displayed."""
 
-    def __init__(self, values: Iterable[str] = (), *, min_length: int = 1, with_parts: bool = False) -> None:
+    def __init__(
+        self,
+        values: Iterable[str] = (),
+        *,
+        min_length: int = 1,
+        with_parts: bool = False,
+        spell: Callable[[str], dict[str, str]] | None = None,
+    ) -> None:
+        """Two sets of the same values can share a cached `fold_spellings` as `spell`."""
+        self._spell = spell or fold_spellings
         self.values = frozenset(value.strip() for value in values if len(value.strip()) >= min_length) - {HIDDEN}
         self._min_length = min_length
         self._divisible_values = list(hidden_parts.choose_divisible(self.values)) if with_parts else []
@@ -41,8 +56,8 @@ class HiddenValues:
 
     @cached_property
     def _whole_spellings(self) -> set[str]:
-        texts = chain.from_iterable(map(spellings.list_spellings, self.values))
-        return {_fold(text) for text in texts if len(text) >= self._min_length}
+        pairs = chain.from_iterable(self._spell(value).items() for value in self.values)
+        return {folded for text, folded in pairs if len(text) >= self._min_length}
 
     @cached_property
     def _parts(self) -> set[str]:
@@ -81,14 +96,19 @@ class HiddenValues:
     def occur_in(self, text: str) -> bool:
         return any(self._find(text))
 
+    @cached_property
+    def _least_length(self) -> int:
+        """No shorter text has a value. Dates and parts are not only found by their spellings."""
+        return 0 if self._dates or self._divisible_values else min(map(len, self._spellings), default=0)
+
     def occur_in_plain(self, text: str) -> bool:
         """Give the answer of `occur_in` faster, for a text that `is_plain`."""
+        if len(text) < self._least_length:
+            return False
         if self._divisible_values or len(self._spellings) > MAX_DIRECT_SEARCH:
             return self.occur_in(text)
         if self._has_dates and any(self._dates.find(text.lower())):
             return True
-        if not self._shortest_first or len(text) < len(self._shortest_first[0]):
-            return False
         folded = _unify_spaces(text.lower())
         for spelling in self._shortest_first:
             if len(spelling) > len(text):
@@ -147,10 +167,16 @@ class HiddenValues:
         return candidates
 
 
+def fold_spellings(value: str) -> dict[str, str]:
+    return {text: _fold(text) for text in spellings.list_spellings(value)}
+
+
 def is_plain(text: str) -> bool:
     """Whether a text is ASCII and stands only for itself: it has no escapes, markup, labels or Base64."""
+    if not _PLAIN.fullmatch(text) or spellings.decode_base64_text(text):
+        return False
     try:
-        return bool(_PLAIN.fullmatch(text)) and not spellings.decode_base64_text(text) and len(list_readings(text)) == 1
+        return len(text) < MIN_BASE64_LENGTH or not MAY_BE_ENCODED.search(text) or len(list_readings(text)) == 1
     except TooManyReadings:
         return False
 

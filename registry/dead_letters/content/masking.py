@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any, Self
 
 from registry.brokers import Headers, Value, to_text
@@ -100,13 +100,16 @@ class Mask:
         self.hides_sentences = False
         """Whether the body's schema is missing: its masked values are unknown then, and any text may quote one."""
 
-    def bind(self, *payloads: PlainPayload) -> Self:
-        """Return a mask that also hides the masked values of these payloads wherever else they occur."""
+    def bind(self, *payloads: PlainPayload, fields: Any = None) -> Self:
+        """Return a mask that also hides the masked values of these payloads wherever else they occur.
+
+        `fields` is the parsed body of a single payload, if the caller already has it.
+        """
         if not self:
             return self
         if any(isinstance(payload, DecodedPayload) and payload.packed for payload in payloads):
-            return self._add_unpacked_names()._bind_values(payloads)
-        return self._bind_values(payloads)
+            return self._add_unpacked_names()._bind_values(payloads, fields)
+        return self._bind_values(payloads, fields)
 
     def _add_unpacked_names(self) -> Self:
         """A mask such as payload.email names a field by its place in Watermill's entry."""
@@ -116,19 +119,21 @@ class Mask:
         mask.headers |= {".".join(path) for path in inner_paths}
         return mask
 
-    def _bind_values(self, payloads: Sequence[PlainPayload]) -> Self:
+    def _bind_values(self, payloads: Sequence[PlainPayload], fields: Any) -> Self:
         values = set(self.copies.values)
         possible_values = set(self.values.values)
         for payload in payloads:
-            values.update(self._list_body_values(payload.body), self._list_header_values(payload.headers))
+            values.update(self._list_values(fields) if fields else self._list_body_values(payload.body))
+            values.update(self._list_header_values(payload.headers))
             if isinstance(payload, DecodedPayload) and payload.key_json:
                 values.update(self._list_body_values(payload.key_json))
             if not may_have_fields(payload.body):
                 possible_values.update(loose_fields.list_binary_texts(payload.body))
+        spell = cache(hidden_values.fold_spellings)
         bound_mask = copy(self)
         bound_mask.hides_sentences |= any(isinstance(part, DecodedPayload) and part.awaits_schema for part in payloads)
-        bound_mask.values = HiddenValues(values | possible_values, with_parts=True)
-        bound_mask.copies = HiddenValues(values, min_length=MIN_COPY_LENGTH)
+        bound_mask.values = HiddenValues(values | possible_values, with_parts=True, spell=spell)
+        bound_mask.copies = HiddenValues(values, min_length=MIN_COPY_LENGTH, spell=spell)
         return bound_mask
 
     def redact(self, text: str) -> str:
@@ -244,15 +249,18 @@ class Mask:
         return value
 
     def _apply_to_member(self, value: Any, parent: tuple[str | int, ...], step: str | int) -> Any:
+        if type(value) is dict and type(step) is int and all(map(str.isalpha, value)):
+            # No mask names an element of a list, and its keys are no copies.
+            steps = (*parent, step)
+            return {name: self._apply_to_member(member, steps, name) for name, member in value.items()}
         if not self._is_ordinary(step, value):
             return self.apply(value, (*parent, step))
         if type(value) is str:
             return HIDDEN if self.copies.occur_in_plain(value) else value
-        for text in (str(value),) if type(value) is int else {value.text, repr(float(value))}:
-            occurs_in = self.copies.occur_in_plain if len(text) < MIN_BASE64_LENGTH else self.copies.occur_in
-            if occurs_in(text):
-                return HIDDEN
-        return value
+        text = repr(value)
+        if len(text) >= MIN_BASE64_LENGTH or (type(value) is not int and text != float.__repr__(value)):
+            return HIDDEN if self._is_copy(value) else value
+        return HIDDEN if self.copies.occur_in_plain(text) else value
 
     def iter_hidden_paths(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
         value = self._open(value, steps) or value

@@ -20,7 +20,7 @@ CONTROL_CHARACTERS = {"n": "\n", "r": "\r", "t": "\t", "b": "\b", "f": "\f", "v"
 DOT_ABOVE = "\u0307"
 _HEX = "[0-9a-f]"
 _MIME_WORD = r"=\?[\w-]{1,30}\?[bq]\?[^?\s]*\?="
-_MAY_BE_ENCODED = re.compile(rf"""[%&\\='"]|[\w+/-]{{{MIN_BASE64_LENGTH}}}""", re.ASCII)
+MAY_BE_ENCODED = re.compile(rf"""[%&\\='"]|[\w+/-]{{{MIN_BASE64_LENGTH}}}""", re.ASCII)
 """Each of the DECODERS needs one of these."""
 
 
@@ -87,7 +87,7 @@ class Reading:
 def list_readings(text: str) -> list[Reading]:
     """Return the text, and each text that undoing encodings makes of it. Raises TooManyReadings."""
     readings = [Reading(text)]
-    if not _MAY_BE_ENCODED.search(text):
+    if not MAY_BE_ENCODED.search(text):
         return readings
     known_texts = {text}
     for reading in readings:

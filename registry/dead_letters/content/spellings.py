@@ -31,8 +31,6 @@ def list_spellings(value: str) -> set[str]:
 
 def decode_base64(text: str) -> bytes:
     """Return the bytes of any variant of Base64, unpacked if they are gzip. Empty if the text isn't Base64."""
-    if " " in text or "." in text:
-        return b""
     text = text.translate(_FROM_URL_SAFE)
     if not _BASE64.fullmatch(text):
         return b""
@@ -46,6 +44,9 @@ def decode_base64(text: str) -> bytes:
 
 def decode_base64_text(text: str) -> str:
     """Return the text that this one encodes, or "". Most short words are valid Base64, but not of a readable text."""
+    is_short_fragment = len(text) % 4 and len(text) * 3 // 4 <= MIN_ENCODED_SIZE
+    if is_short_fragment or " " in text or "." in text:
+        return ""
     try:
         decoded = decode_base64(text).decode()
     except UnicodeDecodeError:

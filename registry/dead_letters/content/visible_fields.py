@@ -27,8 +27,8 @@ class VisibleFields:
         self.closed_paths: set[str] = set()
         """The objects, lists and documents whose fields are unknown, mostly because they are masked as a whole."""
         self._other_spellings: dict[str, list[str]] = {}
-        self.mask = mask.bind(payload)
-        original = self._parse_body(payload)
+        original = self._parse_body(payload, mask)
+        self.mask = mask.bind(payload, fields=original)
         body = self.mask.apply(original) if mask else original
         self.is_body_read = isinstance(body, dict | list) or not payload.body
         if isinstance(body, dict | list):
@@ -63,11 +63,11 @@ class VisibleFields:
             return any(not parent or path.startswith(f"{parent}.") for parent in self.closed_paths)
         return bool(self.closed_paths)
 
-    def _parse_body(self, payload: DecodedPayload) -> Any:
+    def _parse_body(self, payload: DecodedPayload, mask: Mask) -> Any:
         if payload.problem:
             return None
         body = conventions.parse_fields(payload.body)
-        if body is None and not self.mask and len(payload.body) <= MAX_PARSED_SIZE:
+        if body is None and not mask and len(payload.body) <= MAX_PARSED_SIZE:
             # A Redis entry with a binary field is not strict JSON.
             with suppress(ValueError, RecursionError):
                 return json.loads(payload.body)
