@@ -65,6 +65,7 @@ class NewIntegrationForm(forms.Form):
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
+        "If you approve designs alone, you can leave this empty.",
         list="teams",
         placeholder="If the system is new",
     )
@@ -88,8 +89,6 @@ class NewIntegrationForm(forms.Form):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.auto_id = "%s"
-        if Organisation.load_review_mode() == ReviewMode.ALONE:
-            self.fields["provider_team"].help_text = "Leave it empty to use the consumer's team."
         self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
 
 
