@@ -8,7 +8,17 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from registry.design.skeletons import TEMPLATES
 from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
-from tests.console.document.blocks import DESIGN, SLUG, load_revision, load_root, parse, read_text, run_command, start
+from tests.console.document.blocks import (
+    DESIGN,
+    OPEN_FINDINGS,
+    SLUG,
+    load_revision,
+    load_root,
+    parse,
+    read_text,
+    run_command,
+    start,
+)
 from tests.registry.formats.importers import corpus
 
 DERIVATIONS = {
@@ -68,7 +78,8 @@ def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, k
     inputs = "order-service payment-service high Pay."
     assert list_untraced(inputs, {}) == {}
     assert {finding.code for finding in revisions.list_findings(load_revision()) if not finding.is_checklist} <= {
-        "topics-missing"
+        "topics-missing",
+        *OPEN_FINDINGS.get(kind, ()),
     }
     page = parse(client.get(DESIGN).content)
     assert f"{len(page.select('.is-blank'))} blanks left" in read_text(page.find(id="draft-bar"))

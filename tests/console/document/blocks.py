@@ -85,6 +85,10 @@ def run_command(client, verb, pointer="", text="", slug=SLUG):
     }
 
 
+OPEN_FINDINGS = {"files": {"file-writer-missing"}, "two-way": {"protocol-unchecked"}}
+"""What a new record of these kinds rightly reports, because `start` names no file's writer and no protocol."""
+
+
 def start(person, kind="complete", **answers):
     """Create an integration of this kind in an organisation that doesn't require completeness."""
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})

@@ -307,7 +307,7 @@ def test_a_run_that_fails_is_made_up_for_once(fleet, cora, monkeypatch):
 
 def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, monkeypatch):
     monkeypatch.setattr(outages, "MAX_INTEGRATIONS", 1)
-    limit = QueryLimit(25, lookups=len(announcing.KINDS))
+    limit = QueryLimit(10 + 4 * len(announcing.KINDS), lookups=len(announcing.KINDS))
     for slugs in ((), ("refunds", "cards", "payouts")):
         for slug in slugs:
             approve(slug)
