@@ -36,12 +36,12 @@ class SourceForm(forms.Form):
     schedule = forms.ChoiceField(label="Read it", choices=FollowedSource.Schedule.choices)
     contract = forms.CharField(
         required=False,
-        help_text="The contract to update. If empty, the one with the same name or operations, or else a new one.",
+        help_text="The contract to update. If empty, it is matched by name or operations, or a new one is added.",
     )
     only = forms.CharField(
         label="Tags, paths or channels",
         required=False,
-        help_text="Separate with commas. If empty, the selection of the last import, or else all.",
+        help_text="Separate with commas. If empty, the last import's selection is used, or else everything.",
     )
     main_file = forms.CharField(required=False, help_text="For a zip archive with several APIs: the file to read.")
 

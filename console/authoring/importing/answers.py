@@ -38,7 +38,7 @@ CHOICES = {
         ("medium", "Medium: noticed within a day"),
         ("low", "Low: it can wait"),
     ),
-    "envelope": (("none", "None: messages are only the data"), ("cloudevents", "CloudEvents")),
+    "envelope": (("none", "None: messages contain only the data"), ("cloudevents", "CloudEvents")),
     "rto": tuple((time, format_duration(time)) for time in ("PT5M", "PT15M", "PT1H", "PT4H", "P1D", "P3D")),
     "rpo": (("PT0S", "Nothing"), *((time, format_duration(time)) for time in ("PT1M", "PT15M", "PT1H", "P1D"))),
 }

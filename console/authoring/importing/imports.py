@@ -49,9 +49,9 @@ LINES_BEFORE = 12
 LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
 CONTRADICTED = "Nothing was saved: a ticked suggestion contradicts another value. Untick one of them."
-DISAGREES = "Where you kept the draft's values, Design and the API description now disagree."
-UNREAD = "Some text about its settings filled no field. It is quoted in the margin: enter the values that it means."
-UNTICKED = "Values that you didn't tick are only text, and services don't follow them."
+DISAGREES = "Where you kept the draft's values, the design record and the API description now disagree."
+UNREAD = "Some text about settings was not understood. It is quoted in the margin: enter those values yourself."
+UNTICKED = "Values that you didn't tick are only kept as text. Services don't apply them."
 UNNAMED = "Nothing was saved: the name of a system needs a letter or a digit."
 
 

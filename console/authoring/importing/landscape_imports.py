@@ -93,7 +93,7 @@ def _save(request: PageRequest, plan: landscape_imports.Plan) -> HttpResponse:
     if any(
         question.subject == WORDS and not question.answer for question in plan.landscape.assignments.questions.values()
     ):
-        message += " The settings of unticked rows with other words are only in their notes."
+        message += " Settings that you didn't tick were only saved as notes."
     messages.success(request, message)
     return redirect("landscape" if any(row.action in ("create", "correct") for row in plan.integrations) else "systems")
 

@@ -102,7 +102,7 @@ def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))
     draft = revisions.start_draft(Integration.objects.get(), by=ann)
     page = upload_file(browser, STOCK.replace("count", "quantity"), url=IMPORT_INTO_DRAFT)
-    assert "Where you keep the draft's value, Design disagrees with it." in text(page)
+    assert "If you keep a value of the draft, the design record will differ from the file." in text(page)
     saved = resubmit(browser, page, all="mine", create="1", **choose_environment(page, "-"))
     assert "now disagree" in text(browser.get(saved.url))
     draft = Revision.objects.get(pk=draft.pk)

@@ -62,7 +62,7 @@ def test_a_corrected_file_decides_the_sides_that_an_unknown_protocol_left_open(c
     assert client.post(upload(client, ann, SHEET), follow=True).status_code == 200
     assert load_roles("ledger-to-bank") == {"ledger": None, "bank": None}
     url = upload(client, ann, CORRECTED)
-    assert "Correct 1 untouched draft" in " ".join(client.get(url).text.split())
+    assert "Correct 1 unedited draft" in " ".join(client.get(url).text.split())
 
     client.post(url, {"corrects": "on"})
     client.post(url)
