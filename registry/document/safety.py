@@ -61,7 +61,7 @@ def spread_answer(contract: Node) -> list[str]:
     rows.set_rows([row for row in rows if row.stored.operation in remaining])
     for row in rows:
         row["idempotent"].stored = remaining[row.stored.operation].idempotent
-    return ["No operation is marked as safe to repeat any more. Undo takes that back."]
+    return ["No operation is marked as safe to repeat any more. You can undo this."]
 
 
 def _find_new_answer(contract: Node) -> str | None:

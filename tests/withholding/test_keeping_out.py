@@ -44,7 +44,7 @@ def test_the_record_keeps_a_key_and_undo_brings_back_neither_it_nor_a_mask(draft
     assert find_tables(MARK) == set()
     assert window.client.get(f"{DESIGN}history/").status_code == 200
 
-    assert "the history doesn't keep keys" in window.press("undo")["remarks"][-1]
+    assert "the history doesn't store secrets" in window.press("undo")["remarks"][-1]
     assert load_revision().record.overview.purpose == "Call with"
 
 

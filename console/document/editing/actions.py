@@ -55,7 +55,7 @@ def _require_item(work: Workspace) -> tuple[Node, Node, int]:
     """Return the item with its list and its position."""
     row = work.require_node(work.edit.place)
     if row.parent is None or row.index is None:
-        raise Conflict("This is no item of a list.", "")
+        raise Conflict("This is not a list item.", "")
     return row, row.parent, row.index
 
 
@@ -177,7 +177,7 @@ def repair(work: Workspace) -> None:
                 record = documents.replace_value(record, pointer, plain)
             work.replace_record(record)
             return
-    raise Conflict("The record has changed, and this fix no longer fits.", "Read the finding again.")
+    raise Conflict("The record has changed, and this fix no longer applies.", "Read the finding again.")
 
 
 def take_proposal(work: Workspace) -> None:
@@ -204,7 +204,7 @@ def tick_alerts(work: Workspace) -> None:
     """The first line is the checksum of the list that the form showed. Each further line is a ticked alert."""
     row = work.require_node(work.edit.place)
     if not isinstance(row.stored, AlertRoute):
-        raise Conflict("This is no alert route.", "")
+        raise Conflict("This is not an alert route.", "")
     checksum, *keys = work.edit.text.split("\n")
     known_keys = {alert.key for alert in plan_alerts(work.draft.record, "").alerts}.union(row.stored.alerts)
     if checksum != alert_coverage.compute_checksum(row.stored) or not known_keys.issuperset(keys):

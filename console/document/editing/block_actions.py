@@ -24,7 +24,7 @@ def insert_usual(work: Workspace) -> None:
     if offer is None or not offer.offer.content or offer.checksum != work.edit.text:
         raise Conflict("The record has changed, and these values no longer fit.", "Read them again.")
     offers.insert(block, offer.offer.content)
-    work.outcome.remarks.append(f"Inserted into {block.block_path}. Undo takes it back.")
+    work.outcome.remarks.append(f"Inserted into {block.block_path}. You can undo this.")
 
 
 def answer_block(work: Workspace) -> None:

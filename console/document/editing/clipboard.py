@@ -41,7 +41,7 @@ def _parse_html(spec: Spec, html: str) -> PastedTable:
     table = _find_table_with_header(spec, rows)
     if table is None and rich_text.has_header_row(html):
         labels = ", ".join(column.label for column in get_column_specs(spec.inner))
-        raise UnreadableText(f"Its columns aren't those of this table: {labels}. Paste it into a paragraph instead.")
+        raise UnreadableText(f"The pasted columns don't match this table's: {labels}. Paste into a paragraph instead.")
     return replace(table or PastedTable(_drop_empty_rows(rows)), losses=losses)
 
 
@@ -57,7 +57,9 @@ def _turn_upright_table(spec: Spec, rows: list[list[str]]) -> list[list[str]]:
     if parse_header(spec, filled_rows[0]):
         return rows
     if len(set(labels)) < len(labels) or any(any(cells[2:]) for cells in filled_rows):
-        raise UnreadableText("Its labels are in the first column. Paste them with the values of one row at a time.")
+        raise UnreadableText(
+            "The pasted labels are in the first column. Paste them with the values of one row at a time."
+        )
     return [labels, [cells[1] for cells in filled_rows]]
 
 

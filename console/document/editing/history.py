@@ -136,7 +136,7 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
     if revision.etag == typed["etag"]:
         messages.info(request, "The draft already has that text.")
     else:
-        messages.success(request, "Restored. Undo takes it back.")
+        messages.success(request, "Restored. You can undo this.")
     return redirect("design", slug)
 
 

@@ -44,5 +44,5 @@ def _report(work: Workspace, reversal: undoing.Reversal, participle: str) -> Non
     else:
         work.outcome.remarks.append(f"{participle.capitalize()}: {subject}.")
     if reversal.lacks_secret:
-        work.outcome.remarks.append("What looked like a key is left out, because the history doesn't keep keys.")
+        work.outcome.remarks.append("A possible secret was left out, because the history doesn't store secrets.")
     work.outcome.focus = work.root.find_nearest_by_id(reversal.changes[0]["place"]).id

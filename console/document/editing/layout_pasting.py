@@ -89,7 +89,7 @@ def _require_same_record(rows: list[Node], fields: list[Plain]) -> None:
     lost_names = names - {plain["name"] for plain in fields}
     if positions.start == 1 and lost_names and 2 * len(lost_names) >= len(names):
         raise UnreadableText(
-            "Other fields have these positions. For another record type, copy its name too, "
+            "Other fields have these positions. To add another record type, include its name, "
             "such as Trailer record, in a row above the headings. Otherwise delete those fields first."
         )
 

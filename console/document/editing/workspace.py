@@ -98,7 +98,9 @@ class Workspace:
         """Even the author's own move may not be on their page yet, so that the next row is another one here."""
         seen_order = draft_history.rebuild(self.revision, self.edit.seen_edits).lists.get(items.id, [])
         if [row.identity for row in items if row.identity in seen_order] != seen_order:
-            raise Conflict(f"The rows of {items.label} have moved meanwhile.", "Check where this is pasted.")
+            raise Conflict(
+                f"The rows of {items.label} have moved meanwhile.", "Check that you are pasting into the right row."
+            )
 
     def is_from_this_window(self, entry: DraftEdit | None) -> bool:
         if entry is None or not entry.window:

@@ -91,7 +91,7 @@ class RetryBlock(PolicyBlock, BackoffBlock):
         remarks = super().complete(node, record, names)
         listed = node["retry_on_statuses"]
         if not listed.problem and statuses.has_range(listed.typed or ""):
-            remarks.append(f"The list holds single statuses, so it now has the registered ones: {names.write(listed)}.")
+            remarks.append(f"Ranges were expanded to standard status codes: {names.write(listed)}.")
         return remarks
 
 

@@ -211,7 +211,7 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
         return ""
     exceptions = []
     if repeats.retries_refusals(contract, retry):
-        exceptions.append("refuses it as one of too many")
+        exceptions.append("answers “too many requests”")
     if retry.retry_on_network_errors and contract.protocol != "grpc":
         exceptions.append("can't be reached")
     if not exceptions:

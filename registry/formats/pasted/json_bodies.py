@@ -33,7 +33,7 @@ def read_event(text: str) -> PastedItem:
     body = parse_json(text)
     event = PastedItem({"example": text.strip()})
     if not is_cloud_event(body):
-        event.remarks.append("This JSON has no specversion, so it was taken as the event's data.")
+        event.remarks.append("This JSON has no specversion, so it was read as the event's data.")
         for key in _NAME_KEYS:
             if isinstance(body, dict) and isinstance(body.get(key), str) and _EVENT_NAME.fullmatch(body[key]):
                 event.fields.setdefault("name", body[key])

@@ -144,7 +144,7 @@ class _Reader:
             self.titles = [other for other in self.titles if other != title]
         elif begins_anew and len(last.fields) > 1:
             raise UnreadableText(
-                f"The positions begin anew at {plain['name'][:80]}. Put each record type's name, such as Trailer, "
+                f"The positions restart at {plain['name'][:80]}. Put each record type's name, such as Trailer, "
                 "in a row above its fields."
             )
         self.layout.skipped_rows += self.titles

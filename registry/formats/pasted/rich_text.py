@@ -33,7 +33,7 @@ def read_prose(html: str) -> PastedProse:
     markdown, pictures = take_embedded_pictures(markdown)
     markdown, local_count = _LOCAL_PICTURE.subn(r"\1", markdown)
     if local_count:
-        losses.append("The pictures didn't come with the text. Copy and paste each one alone.")
+        losses.append("The pictures were not pasted with the text. Copy and paste each one separately.")
     return PastedProse(markdown.strip(), pictures, losses)
 
 

@@ -81,7 +81,7 @@ def test_outdated_ticks_are_refused(client):
     assert confirm(client, form, "deleted_metric").status_code == 400
     assert confirm(client, form, BREAKER["name"]).status_code == 302
     assert confirm(client, form, ERRORS["name"]).status_code == 400
-    assert "no alert route" in Window(client).press("tick", "sla")["refusal"]
+    assert "not an alert route" in Window(client).press("tick", "sla")["refusal"]
     assert load_keys() == (BREAKER["name"],)
 
 

@@ -89,7 +89,7 @@ def test_typed_delays_are_served_and_the_total_offers_to_follow(client, ann):
     repair = ("repair", button.parent.find(attrs={"name": "at"})["value"], button["value"])
     assert run_command(client, *repair)["state"] == "saved"
     assert load_revision().record.contracts[0].policy.timeouts.total_ms == 17_000
-    assert "no longer fits" in run_command(client, *repair)["message"]
+    assert "no longer applies" in run_command(client, *repair)["message"]
 
 
 def test_a_live_value_stands_beside_the_one_that_differs(approved, ann):

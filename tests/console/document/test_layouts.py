@@ -91,7 +91,7 @@ def test_what_has_no_field_is_kept_or_named():
         ("Kind;1-2;3", "from 1 to 2, but its length is 3"),
         ("Kind;5-2;", "before its start"),
         ("Amount;1;9,2", "not a position or a length"),
-        ("Kind;1;2\nDate;3;8\nKind;1;2", "begin anew at Kind"),
+        ("Kind;1;2\nDate;3;8\nKind;1;2", "restart at Kind"),
     ],
 )
 def test_an_unclear_sheet_is_refused_with_its_cause(rows, cause):

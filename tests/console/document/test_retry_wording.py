@@ -23,7 +23,7 @@ def test_delays_that_do_not_follow_from_the_values_are_not_stated(window, strate
 
 def test_a_range_of_statuses_says_what_it_became(window):
     [remark] = window.type(f"{RETRY}.retry_on_statuses", "429, 5xx")["remarks"]
-    assert "the registered ones: 429, 500, 501" in remark
+    assert "standard status codes: 429, 500, 501" in remark
     assert window.type(f"{RETRY}.retry_on_statuses", "429, 503")["remarks"] == []
 
 

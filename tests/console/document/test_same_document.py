@@ -150,7 +150,7 @@ def test_what_is_only_calculated_stays_on_the_page(draft, ann):
     note = {"about": "contracts[a].policy.retry", "text": "Only at night."}
     store({"contracts": [{"name": "a", "protocol": "rest", "policy": policy}], "notes": [note]}, ann)
     shown, printed = sign_in(ann).get(DESIGN).text, read_chapters("docx", ann)
-    for words in ("Worst case", "the SDKs use these defaults", "Services obey only the values"):
+    for words in ("Worst case", "the SDKs use these defaults", "This note is only documentation"):
         assert (words in shown, squeeze(words) in printed) == (True, False), words
 
 

@@ -106,7 +106,7 @@ def test_the_provider_receives_the_stated_attempts(provider, protocol, method):
                     call = partial(client.request, method or "POST", "a.Service/Call")
                     counts = {failure: provider.count_attempts(call, failure) for failure in (*CODES, "hang-up")}
             sentence = list_timelines(record.contracts[0])[-1].sentence
-            if "one of too many" in sentence:
+            if "too many requests" in sentence:
                 assert sentence.endswith(f"then up to {counts.pop('429')} attempts."), (record, sentence)
             assert sentence.startswith(f"Worst case: {max(counts.values())} attempt"), (record, sentence)
 

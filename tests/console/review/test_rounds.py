@@ -86,4 +86,4 @@ def test_the_next_rounds_note_starts_from_the_earlier_one(review, ann, cora):
     Window(sign_in(ann)).type("overview.purpose", "Pay the drivers.")
     note = parse(sign_in(ann).get(REVIEW.replace("review", "submit")).content).find(id="change_note")
     assert note.text == review.change_note != ""
-    assert "print only the last one" in read_text(note.parent)
+    assert "only show the last note" in read_text(note.parent)

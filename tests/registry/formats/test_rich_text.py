@@ -19,7 +19,7 @@ def test_words_paragraphs_become_lists():
         *("- Orders", "  - Paid", "- Refunds"),
         *("## Steps", "1. Ask", "2. Wait"),
     ]
-    assert prose.remarks == ["The pictures didn't come with the text. Copy and paste each one alone."]
+    assert prose.remarks == ["The pictures were not pasted with the text. Copy and paste each one separately."]
 
 
 def test_a_table_keeps_its_cells_and_their_signs():
