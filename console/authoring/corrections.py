@@ -21,7 +21,7 @@ from registry.support.errors import Conflict
 
 
 class NameForm(forms.Form):
-    name = forms.CharField(max_length=200, help_text="Its slug, its links and its live settings stay.")
+    name = forms.CharField(max_length=200, help_text="Renaming doesn't change the slug, links or live settings.")
 
 
 class SeenForm(forms.Form):

@@ -24,9 +24,7 @@ from registry.services.authoring import revisions
 from registry.services.signers import list_awaited_signers
 from registry.support.errors import DomainError, Invalid, Stale
 
-STALE = (
-    "The draft was saved again since you opened this page, so nothing was restored. This is what it would change now."
-)
+STALE = "The draft was saved again since you opened this page, so nothing was restored. Check the updated preview."
 
 
 class RestoreForm(EtagForm):
@@ -79,7 +77,7 @@ def _parse_time(text: str) -> datetime | None:
     try:
         return datetime.fromisoformat(text).astimezone(UTC) if text else None
     except (ValueError, OverflowError):
-        raise Invalid([Problem("before", "is not a place in this list", "Start from the first page.")]) from None
+        raise Invalid([Problem("before", "is not a valid date and time", "Start from the first page.")]) from None
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

@@ -96,7 +96,7 @@ def _find_owner(form: FormData) -> Person | None:
         return None
     owner: Person | None = scoping.select_people().filter(username=username.replace("\x00", "")).first()
     if owner is None:
-        raise Invalid([Problem("owner", "is not a known username", "Choose one of the list, or leave it empty.")])
+        raise Invalid([Problem("owner", "is not a known username", "Choose one from the list, or leave it empty.")])
     if owner.is_external and form["confirmed_external"].strip() != username:
         message = f"{owner.name} is from another company, and would see these integrations"
         raise Invalid([Problem("confirmed_external", message, "Send the form again to confirm that.")])

@@ -78,7 +78,7 @@ class NewIntegrationForm(forms.Form):
     address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False, help_text="Needed before the review.")
-    name = _build_text_field("Name", placeholder="Made from the two systems")
+    name = _build_text_field("Name", placeholder="Derived from the systems' names")
     slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
     contract = forms.RegexField(
         SLUG, max_length=100, required=False, label="Contract", help_text="The name that the service uses."
@@ -144,7 +144,9 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
         integration, additions = _create_from_template(answers, overview, known, get_user(request))
     if known and known.disputes:
         subjects = join_words(known.disputes)
-        messages.warning(request, f"The other records disagree about: {subjects}. Check the values in this draft.")
+        messages.warning(
+            request, f"This provider's other records disagree about: {subjects}. Check the values in this draft."
+        )
     if additions:
         messages.info(request, f"Added to the catalog: {join_words(additions)}.")
     is_servable = answers["address"] and answers["criticality"] and answers["start"] in ("rest", "grpc", "files")
@@ -159,7 +161,7 @@ def _collect_ticked(request: PageRequest, provider_name: str) -> KnownParts | No
         return None
     provider = starting.find_system(provider_name)
     if provider is None:
-        raise Invalid([Problem("provider", "is not the one whose operations were ticked", "Check its name.")])
+        raise Invalid([Problem("provider", "is not the system whose operations you ticked", "Check its name.")])
     return providers.collect_known_parts(provider.slug, **ticked)
 
 

@@ -77,14 +77,14 @@ def house_rule(request: PageRequest, code: str) -> HttpResponse:
 @require_POST
 def bind_wider_checks(request: PageRequest) -> HttpResponse:
     compatibility.set_wider_checks(are_binding=True, by=get_user(request))
-    messages.success(request, "The checks of what is served are binding.")
+    messages.success(request, "The checks of live settings are binding.")
     return redirect("rules")
 
 
 @require_POST
 def relax_wider_checks(request: PageRequest) -> HttpResponse:
     compatibility.set_wider_checks(are_binding=False, by=get_user(request))
-    messages.success(request, "The checks of what is served are suggestions.")
+    messages.success(request, "The checks of live settings are suggestions.")
     return redirect("rules")
 
 

@@ -59,7 +59,7 @@ def put_aside(request: PageRequest, slug: str) -> HttpResponse:
 
     context = {
         "title": f"Put draft {draft.version} aside?",
-        "lead": "Another change can then be signed first. The draft is kept under Changes, and its editors are told.",
+        "lead": "Another change can then be signed first. The draft is kept under Changes. Its editors are notified.",
         "button": "Put draft aside",
         "crumb": _link_to_changes(integration),
     }
@@ -112,7 +112,7 @@ def discard(request: PageRequest, slug: str, key: int) -> HttpResponse:
 
     context = {
         "title": f"Discard draft {shelved.revision.version}?",
-        "lead": "It can't be taken up afterwards. Its editors are told.",
+        "lead": "This can't be undone. The draft's editors are notified.",
         "button": "Discard draft",
         "is_danger": True,
         "crumb": _link_to_changes(integration),

@@ -80,7 +80,7 @@ TEMPLATES = (
     Template(
         "bidirectional",
         "Calls one way, events back",
-        "One system calls another and hears later, by events, what came of it.",
+        "One system calls another and receives the result later as events.",
         "bidirectional",
         ("rest",),
     ),

@@ -100,5 +100,5 @@ def collect_known_parts(provider: str, operations: Collection[str], event_types:
             parts.add_event(published.copies, published.topics)
             unknown.discard(event_type)
     if unknown:
-        raise Invalid([Problem("provider", "doesn't offer all that is ticked", "Tick its operations again.")])
+        raise Invalid([Problem("provider", "doesn't offer everything you ticked", "Tick its operations again.")])
     return parts

@@ -95,7 +95,7 @@ def find_obstacle(integration: Integration) -> Conflict | None:
     if integration.state == Integration.State.RETIRED:
         return Conflict(f"{integration.name} is retired.", "The draft can only be discarded.")
     if integration.current_id != integration.in_force_id:
-        fix = "This draft can return when that version is approved, put aside or discarded."
+        fix = "You can take up this draft once that version is approved, put aside or discarded."
         return Conflict(f"Version {integration.current} is open.", fix)
     return None
 
