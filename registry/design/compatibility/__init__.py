@@ -14,7 +14,7 @@ from .protobuf import ProtoApi, compare_proto
 from .schemas import SchemaComparison
 
 Interface = HttpApi | MessageApi | ProtoApi | GraphqlApi
-OVER_BUDGET = Effect("not_compared", "Description", "more may have changed", "Comparing all of it takes too much work")
+OVER_BUDGET = Effect("not_compared", "Description", "more may have changed", "It is too complex to compare completely")
 
 
 def compare(old: Interface, new: Interface) -> list[Effect]:

@@ -68,7 +68,7 @@ export const decisions = {
     if (reason === "new_name") {
       line.append(offer("Add it to the catalog", () => this.resend(edit, { verb: "catalog", place })));
       if (controls.describePlace(place).suggestions === "systems") {
-        line.append(offer("Add it as another company's", () => this.resend(edit, { verb: "external", place })));
+        line.append(offer("Add as external system", () => this.resend(edit, { verb: "external", place })));
       }
     } else if (reason === "unreadable" && controls.describePlace(place).takesWords) {
       const typed = { ...edit.typed, text: `“${edit.typed.text.trim()}”` };

@@ -268,7 +268,7 @@ def check_provider_oversubscribed(landscape: Landscape, facts: Facts) -> Iterato
     Bad: the provider accepts 1,200 a minute from all, and three consumers may send 600 each. Good: 400 each, or a limit
     of 1,800.
 
-    Agree on shares, or on a higher limit. If each consumer has the provider's limit for itself, state “provider limit
+    Split the limit, or have it raised. If each consumer has the provider's limit for itself, state “provider limit
     is shared: no” in the contract. Until a record states that the limit is shared, this is only a suggestion.
     """
     for call in facts.sync_calls:
@@ -281,7 +281,7 @@ def check_provider_oversubscribed(landscape: Landscape, facts: Facts) -> Iterato
 
 
 def _build_limit_remark(call: Call, limit: Limit, is_complete: bool) -> Remark:
-    fix = "Agree on shares, or on a higher limit."
+    fix = "Split the limit, or have it raised."
     if not limit.is_shared:
         fix = "State whether the provider's limit is shared by all consumers. If so, agree on shares."
     qualifier = "" if is_complete else "at least "

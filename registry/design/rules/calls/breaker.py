@@ -60,7 +60,7 @@ def check_minimum_missing(scope: Scope[CircuitBreaker]) -> RuleResults:
     if breaker.failure_percent is None or breaker.minimum_calls is not None:
         return
     message = f"No minimum is stated; common libraries then wait for {DEFAULT_MINIMUM_CALLS} calls."
-    fix = "State it: about half the calls expected in one window."
+    fix = "Enter about half of the calls that you expect in one window."
     minimum = USUAL_MINIMUM_CALLS
     if expected is not None and breaker.window_seconds is not None:
         calls = expected * breaker.window_seconds // 60

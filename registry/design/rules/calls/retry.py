@@ -190,7 +190,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     ]
     if disputed:
         message = f"Generated files retry {join_words(disputed)} {count} without a key, but the SDKs send it once."
-        yield "retry-without-key", "max_retries", message, "Answer Safe to repeat: no, by its nature, or with a header."
+        yield "retry-without-key", "max_retries", message, "Fill in “Safe to repeat” at the top of the contract."
 
 
 def may_repeat_completed_call(retry: Retry) -> bool:

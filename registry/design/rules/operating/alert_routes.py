@@ -41,7 +41,7 @@ def check_alert_route_misleading(scope: Scope[Monitoring]) -> RuleResults:
             label = "Send nothing by this route"
         repair = set_value(label, f"{path}.alerts", keys or [NO_ALERTS])
         if meant and (misquoted := find_misquoted(route.condition, alerts, matching.slug)):
-            sentences.insert(0, f"The route's numbers don't count: the alert is “{misquoted.label}”.")
+            sentences.insert(0, f"Numbers in a route are ignored. The alert is “{misquoted.label}”.")
             wording = (f"{path}.condition", _write_condition(meant))
             repair = Repair(f"{label}, and reword the route", (*repair.values, wording))
         if sentences:
@@ -57,10 +57,10 @@ def _awaits_threshold(condition: str, monitoring: Monitoring) -> bool:
 
 def _describe_differences(covered: Sequence[Alert], meant: Sequence[Alert]) -> list[str]:
     if not meant:
-        return [f"These words name no alert of the record. The route gets {_name_alerts(covered)}."]
+        return [f"This condition matches no alert. The route gets {_name_alerts(covered)}."]
     sentences = []
     if surplus := [alert for alert in covered if alert not in meant]:
-        sentences.append(f"Despite its words, the route gets {_name_alerts(surplus)}.")
+        sentences.append(f"The route also gets {_name_alerts(surplus)}.")
     if missing := [alert for alert in meant if alert not in covered]:
         sentences.append(f"The route doesn't get {_name_alerts(missing)}.")
     return sentences
@@ -90,7 +90,7 @@ def check_listed_alert_unknown(scope: Scope[Monitoring]) -> RuleResults:
             yield f"{path}.alerts", message, "Tick the route's alerts again, or complete the metric.", repair
 
 
-@rule("alert-for-nobody", Severity.HINT, "The routes' words leave out an alert", on=Monitoring)
+@rule("alert-for-nobody", Severity.HINT, "No route's condition mentions an alert", on=Monitoring)
 def check_alert_for_nobody(scope: Scope[Monitoring]) -> RuleResults:
     """An alert that no route selects fires without reaching anybody. Once every route has a list, that counts as a
     decision.

@@ -41,7 +41,7 @@ def check_note_text_hidden(scope: Scope[Note]) -> RuleResults:
     Put a backslash before a | in a cell. Use the link, or remove it.
     """
     if words := list_undrawn_words(scope.part.text or ""):
-        message = f"This text is signed, but Markdown doesn't draw it: {' '.join(words)[:200]}"
+        message = f"This text is signed, but Markdown doesn't display it: {' '.join(words)[:200]}"
         yield "text", message, "Write \\| for a | in a cell, and use or remove link definitions."
 
 
@@ -119,4 +119,4 @@ def check_custom_field_unknown(scope: Scope[Overview]) -> RuleResults:
     defined_slugs = {field.slug for field in scope.catalog.custom_fields}
     for slug in scope.part.custom_values:
         if slug not in defined_slugs:
-            yield f"custom_fields{format_key_step(slug)}", f"{slug} is not defined.", "Empty it, or have it defined."
+            yield f"custom_fields{format_key_step(slug)}", f"{slug} is not defined.", "Clear it, or define the field."

@@ -51,7 +51,7 @@ def _check_policy(policy: Policy, statements: Sequence[Statement]) -> Iterator[t
             if subject == "retry":
                 about += [statement for statement in statements if not statement.mentions]
             if about:
-                yield "note-beside-blank", path, _quote(about), "Enter the values that this means."
+                yield "note-beside-blank", path, _quote(about), "Enter these values in their fields."
         elif differing := [statement for statement in about if _differs(statement, policy)]:
             yield "note-contradicts", path, _quote(differing), "Check that the values agree with it."
 

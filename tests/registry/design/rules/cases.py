@@ -37,7 +37,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "note-beside-blank",
                 "contracts[payments-api].policy.retry.max_retries",
                 "The note “Retries” says: “None.”",
-                "Enter the values that this means.",
+                "Enter these values in their fields.",
             )
         ],
     ),
@@ -114,7 +114,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "custom-field-unknown",
                 "overview.custom_fields[colour]",
                 "colour is not defined.",
-                "Empty it, or have it defined.",
+                "Clear it, or define the field.",
             )
         ],
     ),
@@ -323,13 +323,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "retry-without-key",
                 "contracts[payments-api].policy.retry.max_retries",
                 "Generated files retry POST /payments up to 2 times without a key, but the SDKs send it once.",
-                "Answer Safe to repeat: no, by its nature, or with a header.",
+                "Fill in “Safe to repeat” at the top of the contract.",
             ),
             (
                 "retry-without-key",
                 "contracts[payments-api].policy.environments[staging].retry.max_retries",
                 "Generated files retry POST /payments once without a key, but the SDKs send it once.",
-                "Answer Safe to repeat: no, by its nature, or with a header.",
+                "Fill in “Safe to repeat” at the top of the contract.",
             ),
         ],
     ),
@@ -1830,7 +1830,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-route-misleading",
                 "monitoring.alert_routes[Error rate > 5% by pagerduty].condition",
-                "Despite its words, the route gets 3 alerts of the error budget.",
+                "The route also gets 3 alerts of the error budget.",
                 "Tick its alerts.",
             )
         ],
@@ -2398,7 +2398,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "note-text-hidden",
                 "notes[Types].text",
-                "This text is signed, but Markdown doesn't draw it: Wager",
+                "This text is signed, but Markdown doesn't display it: Wager",
                 "Write \\| for a | in a cell, and use or remove link definitions.",
             )
         ],
@@ -2486,7 +2486,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deadline-without-days",
                 "contracts[payments-api].definition.deadline",
-                "The deadline can't be watched without its days.",
+                "The deadline needs a schedule with days.",
                 "Write a schedule such as Mon-Fri.",
             )
         ],

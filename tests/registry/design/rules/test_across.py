@@ -191,7 +191,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[FindingRow]]] = [
                 W,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
                 "3 contracts may send payments 1,300 calls a minute together, 600 of them here. The limit is 1,200.",
-                "Agree on shares, or on a higher limit.",
+                "Split the limit, or have it raised.",
                 ["1.0 of app", "1.0 of desk"],
             )
         ],
