@@ -366,10 +366,10 @@ def test_repeated_failures_of_a_message_are_listed_together(source: DeadLetterSo
     second = letters.create_letter(source, parent=first, root=first, redrive_count=1)
     third = letters.create_letter(source, parent=second, root=first, redrive_count=2)
     page_text = text(get_letter_page(second, oncall))
-    assert f"Open Message {first.pk} failed just now TimeoutError" in page_text
+    assert f"Open Message {first.pk} collected just now TimeoutError" in page_text
     assert (
-        f"Open failed twice Message {second.pk}, this one failed just now , failed again after message {first.pk}"
+        f"Open failed twice Message {second.pk}, this one collected just now , failed again after message {first.pk}"
         in page_text
     )
-    assert f"Open failed 3 times Message {third.pk} failed just now , failed again after this one" in page_text
+    assert f"Open failed 3 times Message {third.pk} collected just now , failed again after this one" in page_text
     assert "Each time this message failed" not in text(get_letter_page(letters.create_letter(source), oncall))

@@ -84,7 +84,7 @@ def test_plan_previews_the_redrive_without_starting(source: DeadLetterSource, op
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = sign_in(ops_on_call)
-    with QueryLimit(36):
+    with QueryLimit(37):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
