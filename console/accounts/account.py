@@ -101,7 +101,9 @@ def pin(request: PageRequest, key: int) -> HttpResponse:
     if token.pinned_release:
         messages.success(request, f"Token {token.name} is pinned to {token.pinned_release}.")
     else:
-        messages.success(request, f"Token {token.name} has no pin, and gets all fields.")
+        messages.success(
+            request, f"Token {token.name} is not pinned to a release, so API responses include all fields."
+        )
     return redirect("account")
 
 

@@ -69,7 +69,7 @@ def _remove_permission(link: Any, *, by: Person) -> None:
 
 _REVOKE = Ending("Revoke", "Revoked", tokens.revoke, "Whatever uses this token is refused from then on.")
 _END_DELEGATION = Ending("End", "Ended", delegations.end_delegation)
-_ONLY_SUPERUSERS = "Only a superuser can give it back."
+_ONLY_SUPERUSERS = "Only a superuser can grant this right again."
 ENDINGS = {
     holdings.ROLES: Ending("Remove", "Removed", _remove_role),
     holdings.TEAMS: Ending("Remove", "Removed", _remove_from_team),
@@ -97,14 +97,14 @@ ENDINGS = {
         "Cancel",
         "Cancelled",
         partial(jobs.cancel, reason=REASON),
-        "Its waiting messages are open again.",
+        "Its unsent messages return to the open dead letters.",
         permissions.may_cancel_redrive,
     ),
     holdings.SCHEDULES: Ending(
         "Cancel",
         "Cancelled",
         partial(schedules.cancel, note=REASON),
-        "What is served stays as it is.",
+        "The live settings don't change.",
         permissions.may_cancel_schedule,
     ),
 }

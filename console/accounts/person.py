@@ -50,7 +50,7 @@ def show(request: PageRequest, key: int) -> HttpResponse:
             people.change_profile(person, name=cleaned["name"], email=cleaned["email"], by=by)
             if person.is_active and cleaned["email"] != person.email:
                 messages.success(request, describe_invitation(cleaned["email"]))
-        messages.success(request, f"The access of {cleaned.get('name', person.name)} is saved.")
+        messages.success(request, f"The access rights of {cleaned.get('name', person.name)} are saved.")
         return redirect("person", key)
 
     form_class = people_forms.InvitedPersonForm if is_invited else people_forms.AccessForm

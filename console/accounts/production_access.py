@@ -30,7 +30,7 @@ class PeriodForm(forms.Form):
         if self.errors:
             return
         if self.cleaned_data["first_day"] > min(self.cleaned_data["last_day"], timezone.now().date()):
-            self.add_error("first_day", "Choose a day that is neither in the future nor after the last one.")
+            self.add_error("first_day", "The start date can't be in the future or after the end date.")
 
     def compute_period(self) -> tuple[datetime, datetime]:
         starts_at = datetime.combine(self.cleaned_data["first_day"], time.min, UTC)

@@ -47,7 +47,9 @@ def invite_again(request: PageRequest, key: int) -> HttpResponse:
     person = find_managed_person(request, key)
     answer = TokenChoiceForm.read(request)["tokens"]
     if answer not in ("keep", "revoke") and person.tokens.filter(Token.is_valid_now()).exists():
-        raise DomainError(f"{person.name} has personal tokens.", "Open their page again, and keep or revoke them.")
+        raise DomainError(
+            f"{person.name} has personal tokens.", "Open their page again, and keep or revoke the tokens."
+        )
     recovery.invite_again(person, revokes_tokens=answer != "keep", by=get_user(request))
     messages.success(request, describe_invitation(person.email))
     return redirect("person", key)

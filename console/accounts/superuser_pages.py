@@ -50,7 +50,7 @@ def correct(request: PageRequest, key: int) -> HttpResponse:
         people.change_profile(person, name=cleaned["name"], email=cleaned["email"], by=by)
         return _confirm(request, key, "The account is corrected.")
 
-    lead = "The old and the new address are told. Signatures keep the name that they were given with."
+    lead = "Both the old and the new address are notified. Existing signatures keep the old name."
     context = partial(_build_context, person, "Correct the account", lead)
     return edit_pages.handle(
         request,
@@ -72,7 +72,7 @@ def grant(request: PageRequest, key: int) -> HttpResponse:
         grants.change(person, chosen, by=get_user(request))
         return _confirm(request, key, "The rights are saved.")
 
-    context = partial(_build_context, person, "Rights beside the roles", "Prefer a role where one fits.")
+    context = partial(_build_context, person, "Rights in addition to roles", "Prefer a role where one fits.")
     return edit_pages.handle(
         request,
         form_pages.TEMPLATE,

@@ -35,7 +35,9 @@ class SearchForm(forms.Form):
 
 class WithholdForm(forms.Form):
     text = forms.CharField(widget=forms.HiddenInput)
-    reason = forms.CharField(max_length=acts.MAX_REASON_LENGTH, help_text="Everyone reads it in place of the text.")
+    reason = forms.CharField(
+        max_length=acts.MAX_REASON_LENGTH, help_text="Everyone sees this reason instead of the text."
+    )
 
 
 class ReversalForm(forms.Form):

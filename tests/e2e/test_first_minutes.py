@@ -130,7 +130,7 @@ def invite(page, name, access):
     page.get_by_label("E-mail addresses").fill(f"{name} <{name.split()[0]}@example.com>")
     page.get_by_role("button", name="Continue").click()
     expect(page.get_by_label("Full name")).to_have_value(name)
-    page.get_by_text("Roles and teams for all of them").click()
+    page.get_by_text("Choose roles and teams for everyone").click()
     page.locator(access).check()
     page.get_by_role("button", name="Send invitation").click()
     expect(page).to_have_url(re.compile("/people/$"))

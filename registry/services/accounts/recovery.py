@@ -37,7 +37,7 @@ def lock_out_lost_device(person: Person, *, by: Person) -> None:
     _revoke_tokens(person, by=by)
     invitation = {}
     if can_be_invited(person):
-        action = "has locked your lost device out. Your sessions, password and personal tokens no longer work"
+        action = "has locked out your lost device. Your sessions, password and personal tokens no longer work"
         mails.send_invitation(person, by=by, action=action)
         invitation = {"email": person.email}
     events.record("person.device_lost", by=by, subject=f"person/{person}", data=invitation)

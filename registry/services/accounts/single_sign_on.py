@@ -100,7 +100,7 @@ def _require_new_sign_in(identity: Identity, notes: list[str]) -> dict[str, Any]
         )
         raise NotAllowed(
             "Your identity provider did not confirm a new sign-in.",
-            "Try again. If this happens again, an administrator finds the remedy under Settings, Single sign-on.",
+            "Try again. If this happens again, an administrator can see how to fix it under Settings, Single sign-on.",
         )
     authenticated_at = datetime.fromtimestamp(seconds, UTC).isoformat()
     proof = {"method": "sso", "authenticated_at": authenticated_at}
@@ -200,7 +200,7 @@ def _follow_provider(person: Person, identity: Identity, notes: list[str]) -> di
     old_access = people.get_access(person)
     new_access = _merge_access(old_access, identity)
     if people.removes_last_administrator(person, new_access):
-        notes.append("The groups would remove the last administrator, so the role stays. Check OIDC_GROUPS.")
+        notes.append("The last administrator keeps that role, despite the provider's groups. Check OIDC_GROUPS.")
         roles = (new_access.roles | {ADMINISTRATORS}) - {people.AUDITORS}
         new_access = replace(new_access, roles=roles, is_external=False)
     before = person_changes.load_account(person)

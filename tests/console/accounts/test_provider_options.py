@@ -128,7 +128,7 @@ def test_groups_never_remove_the_last_administrator(provider, settings, group):
     client = Client()
     client.get(sign_in_at_provider(get_redirect_url(client.post(link, {"sso": "1"}))))
     assert get_sam().is_superuser
-    assert "would remove the last administrator" in text(client.get(PAGE))
+    assert "last administrator keeps that role" in text(client.get(PAGE))
 
     provider.knows("s-2", preferred_username="next", groups=["admins"])
     sign_in_with_sso("s-2")

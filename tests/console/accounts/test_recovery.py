@@ -47,7 +47,7 @@ def test_a_device_is_locked_out_although_no_invitation_can_be_sent(ada, ann, sta
 def test_an_invitation_asks_about_tokens(ada, ann):
     _, secret = tokens.issue_personal(name="Laptop", person=ann, by=ann)
     client, url = sign_in(ada), f"/people/{ann.pk}/invite/"
-    assert "keep or revoke them" in text(client.post(url))
+    assert "keep or revoke the tokens" in text(client.post(url))
     for answer, works in (("keep", True), ("revoke", False)):
         assert client.post(url, {"tokens": answer}).status_code == 302
         assert bool(tokens.find(secret)) == works
