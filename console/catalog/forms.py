@@ -25,7 +25,7 @@ class SystemForm(forms.Form):
     is_external = forms.BooleanField(
         required=False,
         label="Another company runs it",
-        help_text="It needs no team. Without one, the team on the other side of each integration signs for it.",
+        help_text="A team is then optional. Without one, the other party's team signs for this system.",
     )
     vendor = forms.CharField(required=False, max_length=200, help_text="The company that runs it.")
     contact = forms.CharField(required=False, max_length=300, help_text="Where to get support.")
@@ -156,10 +156,13 @@ class EnvironmentForm(forms.Form):
         choices=[("", "As usual here"), *Environment.SecondPerson.choices],
         required=False,
         label="A second person for dead letters",
-        help_text="For redriving and discarding them. The number doesn't apply while you work alone.",
+        help_text="Approves redrives and discards. The number of messages doesn't apply while you work alone.",
     )
     second_person_above = forms.IntegerField(
-        required=False, initial=100, label="Number of messages", help_text="What one person may send in 24 hours."
+        required=False,
+        initial=100,
+        label="Number of messages",
+        help_text="How many one person may send in 24 hours without approval.",
     )
 
     @staticmethod

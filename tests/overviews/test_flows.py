@@ -31,7 +31,7 @@ def company(ada, ann, zoe):
 
 
 def answer(person, slug="hub"):
-    return text(sign_in(person).get(f"/systems/{slug}/")).partition("May it be switched off? ")[2]
+    return text(sign_in(person).get(f"/systems/{slug}/")).partition("Can it be switched off? ")[2]
 
 
 @pytest.mark.parametrize("seed", range(6))

@@ -137,7 +137,7 @@ def test_names_are_limited_and_expire(report, ann):
     for instance in "ab":
         report(instance=instance, unserved={f"{instance}-{number}": {"": counters} for number in range(MAX_NAMES - 1)})
     assert UnservedDay.objects.count() == MAX_NAMES
-    assert "Calls under further names aren't counted" in text(sign_in(ann).get(SYSTEM))
+    assert "Calls under new names aren't counted" in text(sign_in(ann).get(SYSTEM))
     sampling.take_snapshot(at=timezone.now() + timedelta(days=8))
     assert not UnservedDay.objects.exists()
 
