@@ -243,7 +243,7 @@ def _paste(column: str, cells: list[Cell]) -> None:
             provider, _, text = line.partition("\t")
             own_cells = [cell for cell in cells if cell.edit.provider == provider]
             if not own_cells:
-                raise Invalid([Problem("column", f"names {provider[:100]}, for which no URL is asked", "Remove it.")])
+                raise Invalid([Problem("column", f"names {provider[:100]}, which has no URL field here", "Remove it.")])
             _paste(text.replace("\t", " "), own_cells)
         return
     if len(lines) == 1:

@@ -61,7 +61,7 @@ class ApprovalRuleForm(forms.Form):
     teams = SlugListField(
         label="Teams", help_text="Matches if one of them signs for a party. Enter slugs, with commas."
     )
-    tags = SlugListField(label="Tags", help_text="The integration has one of them.")
+    tags = SlugListField(label="Tags", help_text="Matches if the integration has one of these tags.")
     classifications = _build_checkboxes(
         "Data classification",
         FILTER_VALUES,
@@ -95,7 +95,7 @@ class ApprovalRuleForm(forms.Form):
                 required=role in FIVE_ROLES,
                 initial=int(role in FIVE_ROLES),
                 label=f"Signatures: {role.label.lower()}",
-                help_text="" if role in FIVE_ROLES else "Also needed if a rule with a higher weight matches.",
+                help_text="" if role in FIVE_ROLES else "Required even if a rule with a higher weight matches.",
             )
         self.order_fields(["name", "weight", *CONDITIONS, *Role.values])
 

@@ -27,7 +27,7 @@ RETURN_PAGES: dict[str, str] = {Revision.State.IN_REVIEW: "review", Revision.Sta
 
 
 class ReviewerForm(ProfileForm):
-    username = forms.CharField(max_length=150, required=False, help_text="If empty, the e-mail address.")
+    username = forms.CharField(max_length=150, required=False, help_text="Defaults to the e-mail address.")
 
     def __init__(self, *args: Any, positions: list[Position], **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)

@@ -43,7 +43,7 @@ def find(review: Review) -> str:
         # A restarted review would need the author's signature again.
         sentences.append(AUTHOR_HAS_LEFT)
     elif sentences and _can_finish_after_restart(review):
-        sentences.append("An administrator can restart it with today's teams, or add someone who can sign.")
+        sentences.append("An administrator can restart it with the current teams, or add someone who can sign.")
     elif sentences:
         sentences.append("An administrator has to add someone who can sign. A restart alone won't help.")
     return " ".join(sentences)

@@ -178,7 +178,7 @@ def _build_team_signers(role: Role, members: list[Membership]) -> Signers:
 def _build_side_signers(role: Role, teams: set[str], groups: Iterable[dict[str, Any]], leads: list[Lead]) -> Signers:
     gap = f"The record names no team for the {SIDES[role]}."
     if teams:
-        gap = f"No one leads {', '.join(sorted(teams))}, or only the author, an auditor or a deactivated person."
+        gap = f"No one leads {', '.join(sorted(teams))}. The author, auditors and deactivated people don't count."
     team_groups = []
     for group in groups:
         names = ", ".join(lead.name for lead in _list_leads(group["teams"], leads))

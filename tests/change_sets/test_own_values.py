@@ -115,7 +115,7 @@ def test_one_mail_ends_a_set_and_one_button_continues_it(ann, cora, paul, ivy, z
     assert [mail.subject for mail in steps.deliver_mails()] == ["Finished: Faster"] * 5
     in_force = Integration.objects.values_list("in_force__document__contracts__0__policy__timeouts__read_ms", flat=True)
     assert list(in_force) == [1_500] * 3
-    assert "No record of this change set remains" in text(post(ann, "remaining/", {}))
+    assert "This change set has no unfinished records" in text(post(ann, "remaining/", {}))
 
 
 def test_only_the_author_continues_and_never_with_a_colleagues_work(ann, zoe):

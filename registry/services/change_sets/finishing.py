@@ -39,10 +39,10 @@ def find_remainder(change_set: ChangeSet, entries: Iterable[ChangeSetEntry]) -> 
     for revision in in_force.filter(approved_at__gt=change_set.submitted_at).order_by("pk")[:MAX_COMPARED]:
         key = revision.integration_id
         if _has_change(change_set.recipe, revision):
-            remainder.news[key] = f"Version {revision.version} was approved since, and has the change."
+            remainder.news[key] = f"Version {revision.version} was approved later, and includes the change."
             del unfinished[key]
         else:
-            remainder.news[key] = f"Version {revision.version} was approved since."
+            remainder.news[key] = f"Version {revision.version} was approved later."
     remainder.entries = list(unfinished.values())
     return remainder
 
@@ -68,7 +68,7 @@ def start_for_remaining(change_set: ChangeSet, *, by: Person) -> ChangeSet:
         raise NotAllowed("Only its author can continue a change set.", f"Ask {change_set.author.name}.")
     entries = find_remainder(change_set, reading.list_entries(change_set)).entries
     if not entries:
-        raise Conflict("No record of this change set remains.")
+        raise Conflict("This change set has no unfinished records.")
     # A record that was sent back has the set's change in its draft, with what the author has corrected since.
     revision_ids = [entry.review.revision_id for entry in entries if entry.review]
     revision_ids += [*map(int, change_set.recipe.get("own_drafts", ())), change_set.recipe.get("draft", 0)]

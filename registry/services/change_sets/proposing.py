@@ -13,7 +13,7 @@ from registry.services.validation import clean_line
 from registry.support.errors import Conflict, NotAllowed
 
 MAX_VERSIONS = 3 * starting.MAX_RECORDS
-CHANGED = ("The live records no longer say this.", "Open the system's page again.")
+CHANGED = ("The live records have changed since you opened the page.", "Open the system's page again.")
 
 
 def may_propose(by: Person, provider: str) -> bool:

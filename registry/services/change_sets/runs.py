@@ -142,7 +142,7 @@ def _attempt(run: ChangeSetRun, step: ChangeSetStep) -> str:
     except Exception:
         # Otherwise this record would stay first in line for ever.
         log.exception("step %s of change set %s failed", step.pk, run.change_set_id)
-        return "An unexpected error occurred. An administrator finds it in the log."
+        return "An unexpected error occurred. An administrator can find it in the log."
     return ""
 
 

@@ -100,7 +100,7 @@ def _build_record(entry: ChangeSetEntry, revision: Revision) -> DesignRecord:
         if edit.value != ASKED:
             continue
         if reason := entry.preview.get("questions", {}).get(edit.path):
-            raise Misfit(f"{reason} Its new list has to be typed.")
+            raise Misfit(f"{reason} Enter the new list yourself.")
         raise Misfit("It needs a new value.")
     try:
         fills_in = entry.change_set.recipe.get("fills_in", True)

@@ -48,7 +48,7 @@ def delete(comment: Comment, *, by: Person) -> None:
 
 def require_writer(comment: Comment, by: Person) -> None:
     if comment.by_id != by.pk:
-        raise NotAllowed("Only its writer can change a comment.", "An administrator can withhold a secret in it.")
+        raise NotAllowed("You can only change your own comments.", "An administrator can withhold a secret in it.")
 
 
 @transaction.atomic

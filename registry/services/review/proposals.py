@@ -33,7 +33,7 @@ def accept(comment: Comment, *, by: Person, seen_hash: str = "") -> Review | Non
     """
     integration, thread, proposal = _lock_proposal(comment, by)
     if secret_text.MASK in str(proposal.proposal):
-        raise Conflict("A key or password was masked in this suggestion.", "Decline it, and write a placeholder.")
+        raise Conflict("A key or password was masked in this suggestion.", "Decline it, and use a placeholder instead.")
     revision = thread.revision
     try:
         path = threads.require_subject(revision, thread)

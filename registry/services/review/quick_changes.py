@@ -66,7 +66,7 @@ def submit_and_sign(
         justifications = _get_approval(base).justifications | dict.fromkeys(new_keys, note)
         review = submitting.submit(draft, by=by, if_match=draft.etag, change_note=note, justifications=justifications)
         if review.get_meaning(Role.AUTHOR) != seen.meaning:
-            raise Conflict("Your signature would confirm another statement.", "Read it, and send the change again.")
+            raise Conflict("The statement that you would sign has changed.", "Read it, and send the change again.")
         reviews.sign_confirmed(
             review.pk, Role.AUTHOR, by=by, proof=proof, seen_hash=review.content_hash, seen_forecast=seen.forecast
         )

@@ -48,7 +48,7 @@ def require_readable(review: Review, base: Revision | None) -> None:
     lines = summarize(base.record if base else None, review.record, Verdict()).lines
     for withheld in withheld_texts:
         if any(withheld.is_in(str(line)) for line in lines) or places.is_in_files(withheld, review.revision):
-            fix = "Have an administrator show it again, or its author change it."
+            fix = "Ask an administrator to show the text again, or ask the author to change it."
             raise Conflict(f"A part of this change is withheld, as text {withheld.number}, so nobody can sign it.", fix)
 
 

@@ -112,7 +112,7 @@ def test_the_plain_form_offers_three_answers_and_changes_between_them(catalog, a
 @pytest.mark.slow
 @pytest.mark.parametrize("field", ["timeouts.total_ms", "timeouts.read_ms"])
 def test_submit_warns_of_own_retries_at_the_first_timeout(catalog, ann, sign, field):
-    client, url, warning = start(ann, "rest"), f"/integrations/{SLUG}/submit/", "sends a slow write again"
+    client, url, warning = start(ann, "rest"), f"/integrations/{SLUG}/submit/", "times out is sent again"
     assert warning not in client.get(url).text
     for seconds, is_first in ((2, True), (3, False)):
         Window(client).type(f"contracts.0.policy.{field}", f"{seconds} s")

@@ -73,7 +73,7 @@ def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Pers
         ({"change_note": " "}, "Is missing."),
         ({"retry.max_retries": "11"}, "Is more than 10."),
         ({"timeouts.total_ms": "1"}, "Nothing was changed."),
-        ({"meaning": "Something else"}, "another statement"),
+        ({"meaning": "Something else"}, "you would sign has changed"),
         ({"forecast": "outdated"}, "The plan has changed"),
     ],
 )

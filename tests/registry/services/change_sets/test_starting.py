@@ -53,13 +53,13 @@ def test_a_draft_without_changes_is_no_source(approved, ann):
 
 @pytest.mark.parametrize("outdated", [{"api": f"{SLUG}/old-api"}, {"path": "base_urls[asia].url"}, {"variant": "old"}])
 def test_a_fact_that_no_live_record_has_cannot_be_changed(approved, paul, outdated):
-    with pytest.raises(Conflict, match="no longer say this"):
+    with pytest.raises(Conflict, match="live records have changed"):
         proposing.change_fact("payment-service", **FACT | outdated, by=paul)
     assert not ChangeSet.objects.exists()
 
 
 def test_an_operation_that_no_live_record_has_cannot_be_deprecated(approved, paul):
-    with pytest.raises(Conflict, match="no longer say this"):
+    with pytest.raises(Conflict, match="live records have changed"):
         proposing.deprecate("payment-service", api=API, route="GET /old", sunset="2031-03-31", successor="", by=paul)
 
 

@@ -24,9 +24,9 @@ def save_contracts(draft, contracts, by):
 
 
 def test_only_its_writer_changes_a_comment(thread, ann):
-    with pytest.raises(NotAllowed, match="Only its writer"):
+    with pytest.raises(NotAllowed, match="only change your own comments"):
         comment_versions.edit(thread.comments.get(), text="Two are fine.", by=ann)
-    with pytest.raises(NotAllowed, match="Only its writer"):
+    with pytest.raises(NotAllowed, match="only change your own comments"):
         comment_versions.delete(thread.comments.get(), by=ann)
     assert not CommentVersion.objects.exists()
 

@@ -115,7 +115,7 @@ def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, 
     give_payments_to_treasury()
     assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
     client.force_login(ann)
-    assert "not asked because no lead can sign: Payments." in client.get(REVIEW_PAGE).text
+    assert "they have no eligible lead: Payments." in client.get(REVIEW_PAGE).text
 
 
 @pytest.mark.parametrize("role_of_team", ["owner", "removed"])
