@@ -38,8 +38,8 @@ class RulesForm(forms.Form):
     requires_completeness = forms.BooleanField(
         required=False,
         label="Require completeness by criticality",
-        help_text="An open blank of the template is then an error or a warning, and warnings need a "
-        "justification also when working alone.",
+        help_text="An empty template field is then an error or a warning, and warnings need a "
+        "justification even when working alone.",
     )
     requires_details = forms.BooleanField(
         required=False,
@@ -49,17 +49,17 @@ class RulesForm(forms.Form):
     allows_open_details = forms.BooleanField(
         required=False,
         label="Details that an author doesn't know may stay blank",
-        help_text="Such as the jitter of retries, or the action of an error. Required completeness overrules this.",
+        help_text="Such as retry jitter, or how an error is handled. Doesn't apply if completeness is required.",
     )
     requires_second_person = forms.BooleanField(
         required=False,
         label="Overrides and retiring need a second person, also when working alone",
-        help_text="Another person then reviews an ended override, and agrees to retire a critical integration.",
+        help_text="Another person reviews each ended override, and approves retiring a critical integration.",
     )
     has_open_enums = forms.BooleanField(
         required=False,
         label="Enums are open",
-        help_text="Consumers have to accept values that they don't know, so a new one in a response is harmless.",
+        help_text="Consumers have to accept unknown enum values, so a new value in a response is harmless.",
     )
 
 

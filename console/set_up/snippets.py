@@ -13,7 +13,7 @@ from console.set_up.subscriptions import Subscription
 from registry.design.record.contracts import HTTP, Contract
 from registry.support import sdk_packages
 
-CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your work into apply."
+CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your own code in apply()."
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +79,7 @@ def list_consumer_steps(slug: str, subscription: Subscription, url: str) -> dict
     steps = list_steps(slug, Contract(), url)
     steps["Python"][1:] = [
         render("django-table", "In Django, run manage.py makemigrations --empty for your app. Add this to the file."),
-        render("django-consumer", "Save this as consume.py beside manage.py, and put your work into apply."),
+        render("django-consumer", "Save this as consume.py beside manage.py, and put your own code in apply()."),
         render("django-rabbitmq", "For RabbitMQ, add this. Your queues and dead-letter queues must exist."),
         render("django-redis", "For Redis Streams, add this instead. With another broker, call process likewise."),
         render("django-run", "Set the variable BROKER_URL, and start the consumer."),

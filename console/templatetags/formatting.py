@@ -327,5 +327,5 @@ def state_word(state: str) -> str:
 def describe_alert_state(alert: Alert) -> str:
     """Say what is special about an alert that hasn't ended."""
     if not alert.is_confirmed:
-        return f"Last heard of on {alert.heard_at:%-d %B at %H:%M} UTC."
+        return f"Last reported on {alert.heard_at:%-d %B at %H:%M} UTC."
     return f"Silenced until {alert.silenced_until:%-d %B, %H:%M} UTC." if alert.is_silenced else ""

@@ -50,7 +50,7 @@ WORDING = {
     ),
     TaskKind.REVIEW_OVERRIDE: (
         "To review: {title} in {detail}",
-        "Live settings were changed for a while without approval. That override has ended.\n\nReason from {text}",
+        "Live settings were changed temporarily without approval. That override has ended.\n\nReason from {text}",
         "Open the page, check what was changed, and record your review.",
     ),
     TaskKind.RETIRE: (

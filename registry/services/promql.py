@@ -30,7 +30,7 @@ MAX_ANSWER_SIZE = 64_000_000
 MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
 _DROPS_SERIES = re.compile("mix of|incompatible|missing or has a malformed")
 _INVALID_URL = "PROMETHEUS_URL is not a URL such as http://prometheus.example.com:9090."
-_NOT_PROMETHEUS = "The answer is not from the API of Prometheus. Check the URL, and whether a sign-in page is in front."
+_NOT_PROMETHEUS = "The answer is not from the API of Prometheus. Check the URL, and whether it leads to a sign-in page."
 
 
 class ServerError(Exception):
@@ -113,7 +113,7 @@ def query_prometheus(expression: str, timeout_s: float = PAGE_TIMEOUT_S) -> list
     try:
         return _parse_series(json.loads(response.body.decode(errors="replace")))
     except MALFORMED:
-        raise ServerError("Prometheus returned something else than values.") from None
+        raise ServerError("Prometheus returned an unexpected response.") from None
 
 
 def fetch_from_prometheus(path: str) -> Any:

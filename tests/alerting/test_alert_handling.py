@@ -51,7 +51,7 @@ def test_an_unconfirmed_alert_can_be_closed_until_it_is_heard_again(approved, on
     report = build_report()
     alerts.receive([report], by=oncall)
     alert, browser = Alert.objects.get(), browsing.sign_in(oncall)
-    assert "Last heard of on" in browsing.text(browser.get(ALERTS))
+    assert "Last reported on" in browsing.text(browser.get(ALERTS))
     with pytest.raises(NotAllowed, match="Only people on call"):
         alerts.close(alert, by=ann)
     browser.post(f"{ALERTS}{alert.pk}/close/")

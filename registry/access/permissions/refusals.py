@@ -253,7 +253,7 @@ def require_source_adder(by: Person, team: Team | None = None) -> None:
 
 def require_looker(by: Person, owner: Integration | Team) -> None:
     if not rights.may_look(by, owner):
-        raise NotAllowed("Only leads, administrators and people on call can look into a queue.", "Ask one of them.")
+        raise NotAllowed("Only leads, administrators and people on call can preview a queue.", "Ask one of them.")
 
 
 def require_destination_confirmer(by: Person, destination: SourceDestination) -> None:

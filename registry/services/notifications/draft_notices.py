@@ -30,7 +30,7 @@ def notify_can_return(integration: Integration) -> None:
         notify(
             _load_editors(shelved.revision, shelved.editor_ids),
             "draft.can_return",
-            f"Your draft can return: {integration.name} {shelved.revision.version}",
+            f"You can take up your draft again: {integration.name} {shelved.revision.version}",
             "No other version is open now. Take up your draft to merge its changes into the newest version.",
             _build_url(shelved),
         )

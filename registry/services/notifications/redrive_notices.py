@@ -75,7 +75,7 @@ def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None
     people = [job.requested_by]
     if not is_attended(job):
         people = _list_stand_ins(job)
-        text += f" {job.requested_by.name} requested it, and may no longer redrive."
+        text += f" {job.requested_by.name} requested it, but no longer has permission to redrive."
         if kind == NEEDS_PERSON:
             kind = UNATTENDED
             RedriveJob.objects.filter(pk=job.pk).update(is_unattended=True)

@@ -201,7 +201,7 @@ def _validate_mode(validator: Validator, review_mode: str) -> None:
 def _validate_environments(validator: Validator, titles: Sequence[str]) -> dict[str, str]:
     if not 1 <= len(titles) <= MAX_ENVIRONMENTS:
         validator.add_error(
-            "environments", f"needs 1 to {MAX_ENVIRONMENTS} names", "Write a few. You can add more later."
+            "environments", f"needs 1 to {MAX_ENVIRONMENTS} names", "Enter a few environments. You can add more later."
         )
         return {}
     names_by_slug: dict[str, str] = {}

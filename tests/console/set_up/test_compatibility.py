@@ -103,7 +103,7 @@ def test_only_an_administrator_switches_the_defaults_of_0_6(client, ada, ann):
     client.force_login(ann)
     assert client.post(f"{page}on/").status_code == 403
     client.force_login(ada)
-    assert "They are on." in client.post(f"{page}on/", follow=True).text
-    assert "They are off." in client.post(f"{page}off/", follow=True).text
+    assert "These defaults are on." in client.post(f"{page}on/", follow=True).text
+    assert "These defaults are off." in client.post(f"{page}off/", follow=True).text
     events = Event.objects.filter(kind="organisation.compatibility_changed").order_by("pk")
     assert [json.loads(event.data)["after"] for event in events] == [{"follows_0_6": True}, {"follows_0_6": False}]

@@ -47,7 +47,7 @@ def test_a_missing_stream_adds_neither_a_source_nor_its_team(catalog, ada, setti
 
 
 def test_the_lead_of_another_team_may_not_look(source, cora):
-    with pytest.raises(NotAllowed, match="can look into a queue"):
+    with pytest.raises(NotAllowed, match="can preview a queue"):
         first_look.look(source, by=cora)
 
 

@@ -27,7 +27,7 @@ def empty_cache() -> None:
 def test_malformed_response_raises_no_answer(settings: Any, status: int, body: str) -> None:
     with (
         run_canned_server(lambda _: (status, body.encode())) as (settings.PROMETHEUS_URL, _),
-        pytest.raises(ServerError, match=r"responded 503|something else than values"),
+        pytest.raises(ServerError, match=r"responded 503|an unexpected response"),
     ):
         prometheus.fetch_current_values("orders", ["orders_lag"])
 
