@@ -201,7 +201,10 @@ def close_breaker(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def wait_longer(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
-    effect = "Shorter timeouts rise to this, so callers stay busy longer. An open breaker closes after its next trials."
+    effect = (
+        "Shorter timeouts are raised to this value, so callers stay busy longer. "
+        "An open breaker closes once its trial calls succeed."
+    )
     reported = sorted(reported_timeouts.load([integration.pk]).items())
 
     def list_limits(chosen_contract: str = "", wait_ms: float = math.inf) -> list[str]:
@@ -210,7 +213,7 @@ def wait_longer(request: PageRequest, slug: str) -> HttpResponse:
             own_ms = timeouts.ending_own_ms or timeouts.own_ms or math.inf
             if environment_id == before.environment_id and chosen_contract in ("", contract) and own_ms < wait_ms:
                 own_timeout = f"the service's own timeout of {format_ms(own_ms)}"
-                limits.append(f"This can't help calls of {contract} beyond {own_timeout}.")
+                limits.append(f"Calls of {contract} still end at {own_timeout}.")
         return limits
 
     def describe_outcome(cleaned: form_pages.FormData) -> str:
@@ -260,7 +263,7 @@ def _handle_emergency(
 
     def build_page() -> dict[str, Any]:
         plan = load_plan(integration, build_override_step(environment))
-        duration = "" if plan.objection else f"{describe_override_end(plan)}. Then the design is served again."
+        duration = "" if plan.objection else f"{describe_override_end(plan)}. Then the approved settings apply again."
         return {
             "title": f"{words.action} in {environment.name}",
             "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),
@@ -319,7 +322,7 @@ def _extend(request: PageRequest, running: Override, typed: form_pages.FormData)
 
 
 def _confirm(request: PageRequest, override: Override, done: str) -> HttpResponse:
-    messages.success(request, f"{done} until {override.expires_at:%H:%M} UTC; then the design is served again.")
+    messages.success(request, f"{done} until {override.expires_at:%H:%M} UTC; then the approved settings apply again.")
     warn_without_instances(request, override.integration, override.environment)
     return subject.redirect_to_live(override.integration, override.environment)
 

@@ -47,7 +47,7 @@ ROLLOUT_FIELDS = (
     (
         "tolerance_percent",
         "Tolerance, in percentage points",
-        "The version is rolled back if it adds more than this to the error rate.",
+        "The version is rolled back if it raises the error rate by more than this.",
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])

@@ -164,9 +164,9 @@ def _check_patch_keys(record: DesignRecord, patch: Patch) -> Iterator[Problem]:
     contracts = patch.get("contracts")
     for name in patch:
         if name != "contracts":
-            yield Problem(str(name)[:100], "cannot be overridden", "Only the policies of contracts can.")
+            yield Problem(str(name)[:100], "cannot be overridden", "Only the policies of contracts can be overridden.")
     if not isinstance(contracts, dict) or not contracts:
-        yield Problem("contracts", "is missing", "Name a contract and what of its policy changes.")
+        yield Problem("contracts", "is missing", "Name a contract and the policy values to change.")
         return
     policies = {contract.name: contract.policy for contract in record.contracts if contract.name}
     for name, parts in contracts.items():
@@ -186,7 +186,7 @@ def _check_patch_keys(record: DesignRecord, patch: Patch) -> Iterator[Problem]:
 
 def _check_operations(path: str, policy: Policy, operations: Any) -> Iterator[Problem]:
     if not isinstance(operations, dict) or not operations:
-        yield Problem(path, "is empty", "Name an operation and what of its policy changes.")
+        yield Problem(path, "is empty", "Name an operation and the policy values to change.")
         return
     names = [overrides.operation for overrides in policy.operations if overrides.operation]
     for name, parts in operations.items():
@@ -203,7 +203,7 @@ def _check_policy_keys(policy_path: str, parts: dict[str, Any]) -> Iterator[Prob
     for part, values in parts.items():
         part_path = f"{policy_path}.{str(part)[:100]}"
         if part == "policy":
-            yield Problem(part_path, "cannot be overridden", "Leave this level out, and name its parts directly.")
+            yield Problem(part_path, "cannot be overridden", "Remove this key, and move its contents up one level.")
         elif part not in FIELDS:
             yield Problem(part_path, "cannot be overridden", f"Only {', '.join(LIVE_PARTS)} can.")
         elif not isinstance(values, dict) or not values:

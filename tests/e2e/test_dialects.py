@@ -35,7 +35,7 @@ def test_user_finds_a_library_and_downloads_its_file(
         assert violations(page) == []
         page.get_by_role("table").get_by_role("link", name="nginx").click()
         expect(page.get_by_text("A leaky bucket in each nginx")).to_be_hidden()
-        page.get_by_text("Minor differences, or left to your code").click()
+        page.get_by_text("Minor differences, and settings that your code must apply").click()
         expect(page.get_by_text("A leaky bucket in each nginx")).to_be_visible()
         expect(page.get_by_text("limit_req_zone")).to_be_visible()
         assert violations(page) == []

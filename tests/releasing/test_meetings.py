@@ -34,7 +34,7 @@ def check(installation, **query):
 def test_an_override_keeps_what_fits_and_its_forced_breaker(judge, installation):
     override(judge, "staging", minutes=480, wait_ms=3_000, forced="open")
     override(judge, "staging", "refunds-api", by="olga", retries=0)
-    assert "As long as the running override" in installation.page
+    assert "For the rest of the active override" in installation.page
     assert installation.was_told("override", "staging", "otto")
     key = installation.fetch("staging")["override"]["id"]
     judge.take("approve", design=SHORTER)
@@ -126,7 +126,7 @@ def test_a_passing_obstacle_is_a_warning_until_the_schedule_is_due(judge, instal
     judge.take("approve", design=SHORTER)
     judge.take("schedule", "staging", version=1, minutes=10, by="bea")
     judge.take("leave", by="bea")
-    assert "it is refused then. Bea Test scheduled it, and is no longer an approver." in read_page(installation, live)
+    assert "will be refused. Bea Test scheduled it, and is no longer an approver." in read_page(installation, live)
     judge.take("leave", by="bea")
     assert "1.1 goes live" in read_page(installation, live)
     installation.prefers_pages = True
@@ -206,7 +206,7 @@ def test_a_page_only_acts_while_its_effect_is_the_same(judge, installation):
     assert installation.post("abe", "releases/promote", environment="staging", plan=digest).status_code == 409
     for refused, sentence in (
         (promote(), "override in Staging ends"),
-        (stop_retries(**REASON), "As long as the running"),
+        (stop_retries(**REASON), "For the rest of the active"),
     ):
         assert "The plan has changed" in text(refused) and sentence in text(refused)
     judge.take("end_override", "staging", by="otto")

@@ -68,7 +68,9 @@ class Forecast:
 
     def require_as_seen(self, seen_forecast: str | None, *, is_last: bool) -> None:
         if seen_forecast == "" and self.summary:
-            raise StalePlan("The page didn't show what this does in each environment.", "Check it, and sign again.")
+            raise StalePlan(
+                "The page didn't show how approval affects each environment.", "Check the effects, and sign again."
+            )
         require_as_seen(seen_forecast, self.digest, needs_confirmation=is_last and self.needs_confirmation)
 
     def apply(self, revision: Revision, *, by: Person, at: datetime) -> list[Release]:

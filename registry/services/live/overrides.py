@@ -96,7 +96,7 @@ def _require_running(override: Override, running: Override | None) -> None:
     if running != override:
         raise Conflict(
             f"{running.begun_by.name} has extended this override until {running.expires_at:%H:%M} UTC.",
-            f"It goes on as override {running.pk}.",
+            f"It continues as override {running.pk}.",
         )
 
 

@@ -214,7 +214,7 @@ def _check_observed_errors(health: Health, revision: Revision, environment: Envi
         reading = (suspicious or doubted)[0]
         text = f"Not known for {reading.contract} in {environment.name}. {reading.reason}"
         if suspicious:
-            return [Check("observed_errors", "failed", text, "See Problems, and repair the calls or their telemetry.")]
+            return [Check("observed_errors", "failed", text, "See Problems, and fix the calls or their telemetry.")]
         return [Check("observed_errors", "not_checked", text)]
     headline = health.headline
     if headline is None or not headline.calls:
@@ -236,9 +236,9 @@ def _check_observed_use(integration: Integration) -> list[Check]:
     measurement = recent.select_related("environment").first()
     if measurement is None:
         detours = Observation.objects.unaccepted().filter(integration=integration, kind=DETOUR)
-        fix = "Make sure that it is unused, and accept this entry on its overview."
+        fix = "Make sure that the integration is unused. Then accept this entry under Observed calls on its overview."
         return [Check("observed_calls", "failed", f"{entry.subject}: {entry.observed}", fix) for entry in detours[:1]]
-    text = f"{LABELS[measurement.source]} has calls of the last hour in {measurement.environment.name}."
+    text = f"{LABELS[measurement.source]} counted calls in {measurement.environment.name} in the last hour."
     return [Check("observed_calls", "failed", text, "Stop these calls first.")]
 
 
@@ -269,7 +269,9 @@ def _check_synthetic_checks(integration: Integration, environment: Environment, 
     if late_contracts and (outcomes or requires_results):
         text = f"Checks in {environment.name} that have not run lately: {', '.join(late_contracts)}."
         if requires_results:
-            return Check("synthetic_checks", "failed", text, "Wait for their next run, or see whether the worker runs.")
+            return Check(
+                "synthetic_checks", "failed", text, "Wait for their next run, or check that the worker is running."
+            )
         return Check("synthetic_checks", "not_checked", text)
     if not outcomes:
         return Check("synthetic_checks", "not_checked", f"No synthetic checks run in {environment.name}.")
@@ -300,19 +302,21 @@ def _check_override(plan: Plan, *, is_strict: bool) -> Check:
         return Check("override", "failed", text, "End the override, or wait until it ends.")
     if is_strict:
         return Check("override", "passed", f"This version makes the override in {name} permanent.")
-    return Check("override", "failed", text, "This version has its values, and ends it. The strict check accepts that.")
+    return Check(
+        "override", "failed", text, "This version makes the override permanent, which the strict check accepts."
+    )
 
 
 def _check_rollbacks(plan: Plan) -> Check:
     if plan.undone_rollbacks:
         text = " ".join(f"{undone}." for undone in plan.undone_rollbacks)
-        return Check("rollbacks", "failed", text, "Release a version without its values.")
+        return Check("rollbacks", "failed", text, "Release a version without the rolled-back values.")
     return Check("rollbacks", "passed", "This undoes no rollback.")
 
 
 def _check_contracts(plan: Plan) -> Check:
     if text := " ".join(note.headline for note in notes.describe_losses(plan)):
-        return Check("contracts", "failed", text, "Keep it until no service uses it.")
+        return Check("contracts", "failed", text, "Keep it in the design until no service uses it.")
     contracts, _ = risks.find_dropped_names(plan.before, plan.revision) if plan.revision else (set(), set())
     if contracts and not plan.before.callers:
         text = (
@@ -332,7 +336,7 @@ def _check_use(integration: Integration) -> Check:
     since = timezone.now() - HOUR
     count = InstanceReport.objects.filter(integration=integration, reported_at__gte=since).count()
     if count:
-        text = f"Instances that reported in the last hour that they use its settings: {count:,}."
+        text = f"Instances that reported using its settings in the last hour: {count:,}."
         return Check("instances", "failed", text, "Stop using it in these services first.")
     return Check("instances", "not_checked", "No instance reported in the last hour. Not all services report.")
 

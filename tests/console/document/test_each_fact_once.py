@@ -117,7 +117,7 @@ def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann
     client, url = sign_in(ann), f"/integrations/{SLUG}/live/change/?environment=production"
     fields = form(client.get(url)) | {"timeouts.read_ms": "9000", "change_note": "The bank is slow."}
     statement = parse(client.post(url, fields | {"preview": "1"}).content).find(id="statement")
-    assert "The attempt timeout follows: 9 s" in read_text(statement)
+    assert "The attempt timeout changes with the read timeout: 9 s" in read_text(statement)
     repaired = client.post(url, fields | {"preview": statement.button["value"]})
     client.post(url, form(repaired) | {"password": "ann"})
     assert (load_revision().state, load_revision().record.contracts[0].policy.timeouts.total_ms) == (

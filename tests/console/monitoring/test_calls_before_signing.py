@@ -146,7 +146,7 @@ def test_cumulative_buckets_are_left_out_with_a_reason(report, approved, ann):
     counters = {"calls": 1_000, "latency": {"buckets": [0] * 4 + [500] * 4 + [1_000] * 5, "sum_ms": 700_000}}
     [warning] = report(features="", integrations={SLUG: {"counters": {"payments-api": counters}}})["warnings"]
     assert "add up to more than its calls" in warning
-    assert "add up to more than its calls" in text(sign_in(ann).get(f"{ADDRESS}/live/"))
+    assert "add up to more than its call count" in text(sign_in(ann).get(f"{ADDRESS}/live/"))
     assert list(TrafficDay.objects.values_list("calls", "latency")) == [(1_000, [])]
 
 

@@ -158,7 +158,7 @@ def test_a_mistyped_contract_is_named(author, report, page):
     report({100: 3}, contract="typo")
     name = load_revision().record.contracts[0].name
     warning = "The design has no contract typo, so those calls fail."
-    warning += f" In the mode signed they pass without any setting. It has {name}."
+    warning += f" In the SDK's signed mode, they are sent without any settings instead. The design has {name}."
     assert warning in read_part(author.get(f"{ADDRESS}/{page}"), "main")
     report({100: 3}, name="shop-2")
     assert f"no contract {name}" not in read_part(author.get(f"{ADDRESS}/{page}"), "main")

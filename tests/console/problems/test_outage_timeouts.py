@@ -121,7 +121,7 @@ def test_a_connect_timeout_is_told_from_a_read_timeout(service):
 @pytest.mark.parametrize("own_ms", [3_000, 600_000])
 def test_the_first_report_after_an_override_begins_or_ends_names_the_timeout(service, oncall, own_ms):
     assert service.call("total", own_ms) in service.report()
-    assert ("This can't help" in service.wait_longer("total", "10")) == (own_ms < 10_000)
+    assert ("still end at" in service.wait_longer("total", "10")) == (own_ms < 10_000)
     assert service.call("total", own_ms) in service.report()
     overrides.end(Override.objects.get(), by=oncall)
     assert service.call("total", own_ms) in service.report()

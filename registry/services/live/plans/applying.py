@@ -105,7 +105,7 @@ def _save_override(plan: Plan, by: Person) -> None:
         if override.original_id:
             endings.tell_owner_of_extension(running, override, by=by)
         elif running.expires_at > plan.at:
-            reason = f"{by.name}’s override takes over its values, until {override.expires_at:%H:%M} UTC."
+            reason = f"{by.name}’s override replaces it and inherits its values, until {override.expires_at:%H:%M} UTC."
             _tell_other_owner(Ending(running, reason), by)
     override.begun_by = by
     override.save()

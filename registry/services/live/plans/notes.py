@@ -35,7 +35,9 @@ def list_notes(plan: Plan) -> list[Note]:
     """Return what the step does besides changing values, the warnings first."""
     notes = [*describe_losses(plan), *describe_undone_rollbacks(plan), *map(describe_ending, plan.iter_endings())]
     for ending in plan.when_due.iter_endings() if plan.when_due and not plan.step.due_at else ():
-        notes.append(Note(f"If it is still running then: {describe_ending(ending).headline}", ending.reason, True))
+        notes.append(
+            Note(f"If the {ending.kind} is still running then: {describe_ending(ending).headline}", ending.reason, True)
+        )
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
         notes += _describe_cancellation(plan)
@@ -98,8 +100,10 @@ def describe_kept_values(changes: list[SettingChange]) -> str:
 
 
 def describe_reverted_override(override: Override) -> Note:
-    headline = f"This takes away the values of {override.begun_by.name}’s earlier override: “{override.reason}”"
-    return Note(headline, "That override ended when a version got its values, and it doesn't come back.", True)
+    headline = f"This removes the values of {override.begun_by.name}’s earlier override: “{override.reason}”"
+    return Note(
+        headline, "That override ended when its values became part of a version. It will not be restored.", True
+    )
 
 
 def describe_missing_url(contract: str, environment: Environment) -> str:
@@ -110,7 +114,7 @@ def describe_losses(plan: Plan) -> Iterator[Note]:
     name = plan.environment.name
     for contract, instances in plan.lost_contracts.items():
         headline = f"This version has no contract {contract}, which is in use in {name}."
-        effect = "Those calls fail, or in the mode signed they lose all settings."
+        effect = "Those calls will fail. In the SDK's “signed” mode, they lose all settings instead."
         yield Note(headline, f"It is used by {_name_instances(instances)}. {effect}", True)
     if plan.excluded_instances:
         headline = f"This version removes a system that runs in {name}."
@@ -135,7 +139,7 @@ def describe_override_end(plan: Plan) -> str:
     if plan.after.schedule and (plan.later_endings or _may_be_cut_short(plan)):
         end += f", unless a scheduled release ends it at {plan.after.schedule.due_at:%H:%M}"
     if running and running.expires_at == override.expires_at:
-        return f"As long as the running override, {end}"
+        return f"For the rest of the active override, {end}"
     hours, minutes = divmod(plan.step.minutes, 60)
     return f"For {format_count(plan.step.minutes, 'minute') if minutes else format_count(hours, 'hour')}, {end}"
 
@@ -178,7 +182,7 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
         return
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
-        yield Note(f"This adds to {subject}: “{override.reason}”", "The values of both end together.")
+        yield Note(f"This adds to {subject}: “{override.reason}”", "Both overrides end at the same time.")
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:
@@ -208,13 +212,17 @@ def _describe_schedule(plan: Plan) -> Iterator[Note]:
     for ending in plan.later_endings:
         yield describe_later_ending(schedule, ending)
     if _may_be_cut_short(plan):
-        detail = "It ends the values that don't fit that version. An approver can cancel the schedule."
+        detail = (
+            "The release removes any override values that don't fit its version. An approver can cancel the schedule."
+        )
         yield Note(f"{_name_schedule(schedule)} can cut the override short.", detail, True)
     if plan.step.action in (Action.BEGIN_OVERRIDE, Action.EXTEND_OVERRIDE, Action.END_OVERRIDE):
         return
     subject = f"{schedule.revision.version} in {plan.environment.name}"
     if plan.schedule_obstacle:
-        yield Note(f"As things stand, the scheduled release of {subject} is refused.", plan.schedule_obstacle, True)
+        yield Note(
+            f"As things stand, the scheduled release of {subject} will be refused.", plan.schedule_obstacle, True
+        )
     elif plan.before.schedule:
         yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%d %B, %H:%M} UTC.")
 
@@ -228,7 +236,7 @@ def _describe_cancellation(plan: Plan) -> Iterator[Note]:
     state = plan.state.with_environment(plan.after)
     for following in state.list_next(plan.environment):
         if obstacle := obstacles.find_schedule_obstacle(state, following.environment):
-            headline = f"As things stand, the scheduled release in {following.environment.name} is then refused."
+            headline = f"As things stand, the scheduled release in {following.environment.name} will then be refused."
             yield Note(headline, obstacle.reason, True)
 
 

@@ -182,7 +182,7 @@ def _require_comparable(current: EnvironmentState, step: Step, revision: Revisio
     if step.canaries is None or not step.canaries.names:
         raise Conflict(
             f"A rollout needs two instances that report calls in {name}, one of them with an SDK "
-            "that supports rollouts. Telemetry can stand in for their calls if its labels name the instances.",
+            "that supports rollouts. Calls counted by telemetry also qualify, if its labels name the instances.",
             RELEASE_TO_ALL,
         )
 
