@@ -102,5 +102,5 @@ def _quote(lines: Sequence[str], line: int) -> str:
 def _report_words(reader: MarkdownReader, block: SettingBlock, pointer: str) -> None:
     words = "".join(f" “{row.quotation[:300]}”" for row in block.rows if not row.values)
     for setting in block.settings if block.needs_ticks else ():
-        text = f"Other words in its block may limit this value: “{setting.quotation}”{words}"
+        text = f"Nearby text may restrict when this value applies: “{setting.quotation}”{words}"
         reader.report.note_guessed((setting.line, block.title), pointer, text)
