@@ -52,7 +52,7 @@ def draw_day(counts: Sequence[int | None]) -> SafeString | str:
     if not measured:
         return ""
     peak = max(measured)
-    description = f"In the last day from {measured[0]:,} to {measured[-1]:,}, at most {peak:,}"
+    description = f"Went from {measured[0]:,} to {measured[-1]:,} in the last day, with a peak of {peak:,}"
     return _draw(description, len(counts), _build_hourly_bars(counts, peak))
 
 

@@ -252,7 +252,7 @@ def _list_design_concerns(integration: Integration) -> Iterator[Concern]:
     current = integration.current
     due_on = integration.review_due_on
     if due_on and due_on < timezone.now().date():
-        text = f"The design had to be checked by {due_on:%d %B %Y}"
+        text = f"The design was due to be confirmed by {due_on:%d %B %Y}"
         yield Concern("warn", text, reverse("confirm", args=[integration.slug]))
     if current and current.state == Revision.State.IN_REVIEW:
         yield Concern("note", f"{current.version} waits for signatures", reverse("review", args=[integration.slug]))

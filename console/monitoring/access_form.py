@@ -20,7 +20,7 @@ class AccessForm(forms.Form):
     secret = forms.CharField(
         required=False,
         label="Password or token",
-        help_text="Without a username, it is sent as a bearer token. It is stored encrypted, and never shown.",
+        help_text="Sent as a bearer token if you enter no username. It is stored encrypted, and never shown.",
         widget=forms.PasswordInput(attrs={"autocomplete": "new-password"}),
     )
     removes_secret = forms.BooleanField(required=False, label="Remove the stored password or token")

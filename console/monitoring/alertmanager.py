@@ -28,7 +28,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
     def submit(cleaned: form_pages.FormData) -> HttpResponse:
         access = Access(**{setting.name: cleaned[setting.name] for setting in fields(Access)})
         connections.connect(place, access, secret=get_secret(cleaned), by=by)
-        messages.success(request, "Saved. It is read in a moment.")
+        messages.success(request, "Saved. The registry will contact Alertmanager shortly.")
         return redirect("alerts-set-up" if place.is_production else "connections")
 
     context = {
@@ -36,7 +36,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         "server": server,
         "title": f"Alertmanager of {place.name}",
         "disconnect_page": "alertmanager-disconnect",
-        "disconnect_effect": "Alerts still reach their receivers, but the registry no longer knows that.",
+        "disconnect_effect": "Alerts still reach their receivers, but the registry can no longer check their routing.",
     }
     template = "console/monitoring/observations/connect.html"
     return form_pages.handle(request, template, partial(AccessForm, server), submit, lambda: context, catch=Invalid)

@@ -22,7 +22,7 @@ HELP = {
     "rest": (
         "sends this request, and compares the response with the contract: status, schema and time",
         "Path",
-        "A request that only reads, such as /health or /orders/ord_1, with values instead of braces.",
+        "A read-only request, such as /health or /orders/ord_1, with real values instead of placeholders.",
         TOKEN,
     ),
     "graphql": ("sends a query that every GraphQL server answers", "Path", "GraphQL needs none.", TOKEN),

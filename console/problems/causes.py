@@ -18,7 +18,7 @@ MAX_CAUSES = 4
 ABOUT_SYSTEMS = {
     "chain-retries": "Retries multiply on the way to {}",
     "chain-budget": "Callers time out before {} can answer",
-    "chain-circle": "Calls go in a circle through {}",
+    "chain-circle": "Calls form a cycle through {}",
     "critical-on-low": "Calls to {} are more critical than their record says",
     "provider-oversubscribed": "Combined calls may exceed the limit of {}",
 }

@@ -98,7 +98,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
         yield offer("Stop retries", "stop-retries", "Each call makes one attempt.")
     if _hits_own_limit(caller):
-        yield offer("Change the limit", "override-new", "A higher one sends the rejected calls.")
+        yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
         effect = f"{reading.rejected:,} of {reading.failed:,} failed calls were never sent."
         yield offer("Close the breaker", "close-breaker", effect)

@@ -40,7 +40,15 @@ def describe_problems() -> Iterator[ActionRow]:
     for problem in alerting_tokens.list_problems():
         text = f"{problem} Replace the token, and send a test alert."
         yield ActionRow(
-            LATE, None, "", "warning", "A token for alerts has ended", "", text, reverse("alerts-set-up"), "Set up"
+            LATE,
+            None,
+            "",
+            "warning",
+            "A token for alerts no longer works",
+            "",
+            text,
+            reverse("alerts-set-up"),
+            "Set up",
         )
 
 

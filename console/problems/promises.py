@@ -48,5 +48,5 @@ def describe_missing_connections(summaries: QuerySet[PromiseSummary]) -> Iterato
         steps |= missing
     for title, (_, path) in sorted(steps.items()):
         yield ActionRow(
-            DUE, None, "", "outline", title, "", "This concerns every record that relies on it.", path, "Set up"
+            DUE, None, "", "outline", title, "", "This affects every integration that needs it.", path, "Set up"
         )

@@ -40,7 +40,7 @@ def describe_doubts(callers: Iterable[Caller]) -> Iterator[ActionRow]:
             first.reading.ends_at if first.reading.ends_s else None,
             "last seen",
             "dashed",
-            f"Not known: the calls of {first.consumer.name}",
+            f"Status unknown: calls from {first.consumer.name}",
             first.environment.name,
             f"{first.reading.reason} It calls {providers}.",
             outage_cards.build_url("integration", first),

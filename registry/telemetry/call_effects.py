@@ -88,7 +88,7 @@ class LongerTimeout(Change):
         """The counts don't say which of the signed timeouts an attempt hit."""
         if counted.own_timeout_ms and counted.own_timeout_ms <= self.old_ms:
             own = f"the service's own timeout was {format_ms(counted.own_timeout_ms)}"
-            return f"{counted.span}, {own}. A longer signed one can't help the calls that it ends."
+            return f"{counted.span}, {own}. Calls that hit it won't benefit from a longer signed timeout."
         if not counted.timeouts:
             return f"{counted.span}, none of {format_count(counted.calls, 'call')} hit a timeout."
         hits = f"up to {format_count(counted.timeouts, 'attempt')} hit today's {format_ms(self.old_ms)}"
@@ -128,7 +128,7 @@ class LowerLimit(Change):
         doubt = ""
         if self.name == "requests_per_minute":
             if counted.busiest_minute <= self.limit < 2 * counted.busiest_minute:
-                doubt = " A burst that two minutes shared may have exceeded it."
+                doubt = " A burst across a minute boundary may have exceeded the limit."
             peak = f"the busiest minute had about {format_count(counted.busiest_minute, 'call')}"
         elif self.name == "daily_quota":
             peak = f"the busiest day (UTC) had {format_count(counted.busiest_day, 'call')}"
@@ -179,7 +179,7 @@ def _compare_calls(before: Policy, after: Policy, *, applies_to_all: bool) -> It
         elif new_ms:
             yield LongerTimeout(f"A longer {label} timeout", old_ms)
         elif _is_lower(FALLBACK_TIMEOUTS_MS.get(name), old_ms):
-            title = f"The SDKs' own {label} timeout, in the mode full"
+            title = f"The SDKs' own {label} timeout, in “full” mode"
             yield ShorterTimeout(
                 title,
                 FALLBACK_TIMEOUTS_MS[name],

@@ -67,7 +67,7 @@ def format_setting(number: int | None, unit: str) -> str:
 def estimate_counted_load(contract: Contract, counted: CountedCalls) -> Estimate:
     pointer = f"{locate_contract(contract)}.expected_requests_per_minute"
     setting = format_setting(contract.expected_requests_per_minute, "a minute")
-    measured = f"Too few to propose a value: {format_count(counted.calls, 'call')} of the {MIN_CALLS} that it takes"
+    measured = f"Too few to propose a value: {format_count(counted.calls, 'call')} of the {MIN_CALLS} needed"
     estimate = Estimate(pointer, "Expected load", setting, measured, span=counted.span)
     if counted.calls < MIN_CALLS:
         return estimate
@@ -75,7 +75,7 @@ def estimate_counted_load(contract: Contract, counted: CountedCalls) -> Estimate
     period = format_period(60 * counted.active_minutes)
     return replace(
         estimate,
-        measured=f"About {format_rough(per_minute)} a minute, in {period} with calls",
+        measured=f"About {format_rough(per_minute)} a minute, in {period} of traffic",
         precision=f"The busiest minute had about {format_count(counted.busiest_minute, 'call')}.",
         proposal=propose_load(contract, per_minute),
     )

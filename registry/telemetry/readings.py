@@ -180,7 +180,7 @@ class SourceReading:
             f"Pairs that lack a usable name in {self.client_labels[0]} or {self.server_labels[0]}": len(self.pairs)
             - len(named),
             "Pairs with values such as NaN, which are left out": sum(pair.is_unusable for pair in named),
-            "Pairs with calls whose outcome no known label states": sum(pair.window.unknown > 0 for pair in named),
+            "Pairs with calls that have no recognized status label": sum(pair.window.unknown > 0 for pair in named),
             "Pairs without a usable latency histogram": sum(pair.has_calls and not pair.buckets for pair in named),
         }
         remarks = [f"{text}: {count:,}." for text, count in counts.items() if count]

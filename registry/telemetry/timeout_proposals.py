@@ -70,9 +70,15 @@ def propose(
     receiving = {slug: own for slug, own in policies.items() if not get_timeout_ms(own, setting)}
     timeout_ms = max(_raise_to_stated(own, setting, measured_ms) for own in (policy, *receiving.values()))
     if not all(_fits(own, setting, timeout_ms) for own in (policy, *receiving.values())):
-        return Proposal(setting, None, "No value above the slowest success fits the other timeouts.")
+        return Proposal(
+            setting,
+            None,
+            "No timeout is proposed, because a long enough value would conflict with the other timeouts.",
+        )
     if setting != READ and any(counted.longest_open_ms >= timeout_ms for counted in affected):
-        return Proposal(setting, None, "No total is proposed, because it would cut responses that stay open.")
+        return Proposal(
+            setting, None, "No total timeout is proposed, because it would cut off responses that stay open."
+        )
     unmeasured = receiving.keys() - {counted.environment for counted in timed}
     return Proposal(
         setting, timeout_ms, _describe_basis(timed, [name for slug, name in environments.items() if slug in unmeasured])
@@ -85,11 +91,11 @@ def _find_obstacle(setting: Setting, affected: list[CountedCalls], timed: list[C
     by_sdks = sum(counted.successful_calls for counted in timed if not counted.is_telemetry)
     count = max(by_sdks, sum(counted.successful_calls for counted in timed if counted.is_telemetry))
     if count < MIN_CALLS:
-        return f"Too few to propose a value: {format_count(count, 'successful call')} of the {MIN_CALLS} that it takes."
+        return f"Too few to propose a value: {format_count(count, 'successful call')} of the {MIN_CALLS} needed."
     if unbounded := [counted.label for counted in timed if counted.slowest_ms >= DAY_MS]:
         return f"No timeout is proposed, because the slowest calls in {join_words(unbounded)} have no known duration."
     if setting != READ and any(counted.may_stop_at_headers for counted in affected):
-        return "No total is proposed while an older SDK's calls are among these. Update it."
+        return "No total timeout is proposed, because an older SDK reported some of these calls. Update that SDK."
     return ""
 
 

@@ -127,7 +127,7 @@ def test_a_connection_has_the_limits_of_telemetry(server, production, ada, oncal
     assert "hush" not in connections.connect(production, Access(server.url), secret="hush", by=ada).sealed_secret
     with pytest.raises(Invalid) as refusal:
         connections.connect(production, Access(f"{server.url}/other"), by=ada)
-    assert refusal.value.problems[0].message == "is not sent to a new URL"
+    assert refusal.value.problems[0].message == "can't be reused with a new URL"
     settings.TELEMETRY_NETWORKS = ()
     alertmanager_reading.read(server.pk)
     assert "TELEMETRY_NETWORKS" in browsing.text(browsing.sign_in(ada).get("/alerts/set-up/"))
@@ -164,4 +164,4 @@ def test_a_merger_keeps_the_firing_alert_and_asks_to_check_the_routes(approved, 
     merger = ("merge", "checkout", "platform")
     requests.start(*merger, by=ada, seen=previews.build(kinds.load(*merger, by=ada), by=ada).fingerprint)
     page = browsing.text(browser.get(ALERTS))
-    assert "signed for the team checkout, which no longer has this system" in page and "Firing" in page
+    assert "signed for the team checkout, which no longer owns this system" in page and "Firing" in page

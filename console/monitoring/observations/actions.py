@@ -36,7 +36,7 @@ NEXT_COMPARISON = "The lists are updated by the next comparison, usually within 
 
 class AliasForm(forms.Form):
     system = SlugChoiceField(
-        System.objects.all(), help_text="Calls under this name count as this system's from now on."
+        System.objects.all(), help_text="From now on, calls with this name are attributed to this system."
     )
 
 
@@ -139,7 +139,7 @@ def _start_designs(request: PageRequest, *, submits: bool) -> HttpResponse:
     if all_additions:
         messages.info(request, f"Added to the catalog: {join_words(all_additions)}.")
     if len(drafted) == total == 1 and not submits:
-        messages.success(request, "The observed values are in the draft. Add what else you know.")
+        messages.success(request, "The observed values are in the draft. Fill in any other details that you know.")
         return redirect("design", drafted[0].slug)
     if change_set and (submitted_count := len(entries) - len(errors)):
         messages.success(request, f"{submitted_count} of {total} in review.")
@@ -176,7 +176,9 @@ def accept(request: PageRequest, key: int) -> HttpResponse:
     typed = AcceptanceForm.read(request)
     days = min(typed["days"], MAX_ACCEPTED_DAYS)
     accept_entry(entry, days=days, reason=typed["reason"], by=get_user(request))
-    messages.success(request, "It is no longer among the problems." if days else "It is among the problems again.")
+    messages.success(
+        request, "The entry is no longer listed as a problem." if days else "The entry is listed as a problem again."
+    )
     assert entry.integration is not None
     return redirect(
         reverse("integration", args=[entry.integration.slug], query={"show": "observed"}, fragment="observed")
@@ -188,7 +190,7 @@ def propose_fix(request: PageRequest, key: int) -> HttpResponse:
     entry = get_object_or_404(Observation.objects.select_related("integration", "environment"), pk=key)
     revision = drafts.propose_fix(entry, by=get_user(request))
     messages.success(
-        request, "The draft has the proposed value, and the evidence in its change note. Submit it to have it signed."
+        request, "The draft has the proposed value. The evidence is in its change note. Submit the draft for review."
     )
     pointer = next(iter(entry.fix))
     return redirect(build_field_url(revision.integration, pointer))

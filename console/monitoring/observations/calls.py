@@ -39,7 +39,7 @@ def separate(request: PageRequest) -> HttpResponse:
     """Say that a name is not the system that it was taken for."""
     if name := SeparationForm.read(request)["separate"]:
         name_rules.separate(name, by=get_user(request))
-        messages.success(request, f"{name} is listed by itself from now on. {NEXT_COMPARISON}")
+        messages.success(request, f"{name} is listed separately from now on. {NEXT_COMPARISON}")
     return redirect("observed-names")
 
 

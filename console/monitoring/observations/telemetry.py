@@ -26,12 +26,12 @@ SETTINGS = [setting.name for setting in fields(servers.Connection)]
 class ServerForm(AccessForm):
     url = forms.CharField(
         label="URL",
-        help_text="Of Prometheus, or of a server with its query API, such as Mimir, Thanos or VictoriaMetrics.",
+        help_text="The URL of Prometheus or a compatible server, such as Mimir, Thanos or VictoriaMetrics.",
         widget=forms.TextInput(attrs={"inputmode": "url", **CODE}),
     )
     label_filter = forms.CharField(
         required=False,
-        help_text='If the server has several environments: the matchers for this one, such as cluster="prod".',
+        help_text='If the server covers several environments, enter matchers for this one, such as cluster="prod".',
         widget=forms.TextInput(attrs=CODE),
     )
     silent_after_minutes = forms.TypedChoiceField(
@@ -39,15 +39,15 @@ class ServerForm(AccessForm):
         coerce=int,
         initial=servers.WEEK_MINUTES,
         label="Silent after",
-        help_text="How long a contract in production may be without calls before it is listed.",
+        help_text="A contract in production is listed as a problem after this long without calls.",
     )
     calls_query = build_text_area("Calls", "For example: sum by (client, server) (rate(calls_total[$window]))")
-    errors_query = build_text_area("Errors", "The same for the calls that failed.")
+    errors_query = build_text_area("Errors", "The same query, for failed calls only.")
     latency_query = build_text_area("Latency", "The rates of a histogram's buckets, with the label le in seconds.")
 
     GROUPS = (
         *AccessForm.GROUPS,
-        ("Own queries", "Each returns rates per second with the labels client and server.", servers.QUERIES),
+        ("Own queries", "Each query must return rates per second with the labels client and server.", servers.QUERIES),
     )
 
 
@@ -63,7 +63,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         if problem := promql.find_problem(saved):
             messages.warning(request, f"Saved, but the connection test failed. {problem}")
             return redirect("telemetry-connect", place.slug)
-        messages.success(request, "Saved. The server responds. It is read now: reload to see what it has.")
+        messages.success(request, "Saved. The server responds. Its metrics are being read. Reload to see them.")
         return redirect("connections")
 
     template = "console/monitoring/observations/connect.html"

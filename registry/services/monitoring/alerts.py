@@ -62,7 +62,9 @@ def close(alert: Alert, *, by: Person) -> None:
     if alert.ended_at:
         raise Conflict("This alert has already ended.", "Reload the page.")
     if alert.is_confirmed:
-        raise Conflict("Alertmanager says that this alert still fires.", "Repair its cause, or silence it there.")
+        raise Conflict(
+            "Alertmanager says that this alert still fires.", "Fix its cause, or silence it in Alertmanager."
+        )
     alert.ended_at = max(alert.started_at, timezone.now())
     alert.save(update_fields=("ended_at",))
     details = {"alert": alert.name, "environment": alert.environment.slug if alert.environment else ""}

@@ -59,7 +59,7 @@ def describe_result(release: Release | None, minutes: Sequence[Minute], opened_s
     if 0 < opened_s < at_s:
         sentences.append(f"A breaker had been open since {_format_time(opened_s)}.")
     if at_s - 120 < find_failing_since(minutes) <= at_s:
-        sentences.append("Before: no whole minute of the outage to compare with.")
+        sentences.append("There is no full minute of the outage before that to compare with.")
     elif before:
         sentences.append(f"In the minute to {_format_time(before[0].starts_s + 60)}: {read_minutes(before).sentence}.")
     if since:

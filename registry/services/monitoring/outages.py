@@ -116,7 +116,7 @@ class Caller:
         for policy in _list_timeouts_ms(self.settings):
             if any(policy.get(timeout.name) == timeout.ms for timeout in timeouts):
                 return describe_timeouts(timeouts)
-        return f"{describe_timeouts(timeouts)} It has been changed since."
+        return f"{describe_timeouts(timeouts)} The timeout has since been changed."
 
     @property
     def is_forced_open(self) -> bool:

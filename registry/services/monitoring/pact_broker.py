@@ -146,10 +146,12 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
     headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
     response = _send(broker, url, headers)
     if response.status in (401, 403):
-        fix = f"An operator puts a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."
+        fix = f"Ask an operator to put a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."
         raise PactBrokerError(f"It responded {response.status}. {fix}")
     if response.status == 400:
-        raise MissingResultError(f"It responded 400, as it does if it doesn't know {file.consumer} or {file.provider}.")
+        raise MissingResultError(
+            f"It responded 400, which may mean that it doesn't know {file.consumer} or {file.provider}."
+        )
     if response.status != 200:
         raise PactBrokerError(f"It responded {response.status}.")
     # The matrix has the pacts of both directions, newest first.

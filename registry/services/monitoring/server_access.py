@@ -40,7 +40,7 @@ def clean_access(validator: Validator, access: Access) -> Access:
 def set_secret(validator: Validator, server: ConnectedServer, cleaned: Access, secret: str | None) -> None:
     """`server` still has its old address. Without `secret`, the stored one stays; "" removes it."""
     if secret is None and server.sealed_secret and cleaned.url != server.url:
-        validator.add_error("secret", "is not sent to a new URL", "Enter it again, or remove it.")
+        validator.add_error("secret", "can't be reused with a new URL", "Enter it again, or remove it.")
     if secret is not None:
         server.sealed_secret = _seal(validator, secret, is_token=not cleaned.username)
     elif server.sealed_secret and server.username and not cleaned.username:
@@ -65,7 +65,7 @@ def _check_authority(validator: Validator, pem: str) -> None:
     try:
         ssl.create_default_context(cadata=pem)
     except (ssl.SSLError, TypeError, ValueError):
-        validator.add_error("authority", "is not a certificate", "Paste it from -----BEGIN CERTIFICATE----- on.")
+        validator.add_error("authority", "is not a certificate", "Paste it, starting with -----BEGIN CERTIFICATE-----.")
     if "PRIVATE KEY" in pem:
         validator.add_error("authority", "contains a private key", "Paste only the certificate.")
 

@@ -95,7 +95,7 @@ def start(
     path = path.strip()
     secret = secret.strip()
     if not _PATH.fullmatch(path) or "//" in path.partition("?")[0] or len(path) > 2_000:
-        validator.add_error("path", "is not a path", "Write one such as /orders/ord_1, with values instead of braces.")
+        validator.add_error("path", "is not a path", "Use real values instead of placeholders, as in /orders/ord_1.")
     if secret and (not _SECRET.fullmatch(secret) or len(secret) > 100):
         validator.add_error(
             "secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores."

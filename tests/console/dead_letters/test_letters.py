@@ -191,7 +191,7 @@ def test_source_list_charts_the_last_day_of_each_source(source: DeadLetterSource
         letters.create_source(letters.get_integration(source), source.broker)
         with limit:
             page = by_ann.get(reverse("dead-letters"))
-    assert page.content.decode().count("In the last day from 4 to 9, at most 9") == 1
+    assert page.content.decode().count("Went from 4 to 9 in the last day, with a peak of 9") == 1
 
 
 def test_letters_are_filtered_by_state_text_and_group(source: DeadLetterSource, by_ann: Client) -> None:

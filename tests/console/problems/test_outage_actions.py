@@ -87,7 +87,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     service.run(2, "open", bad=4, rejected=96)
     page = text(browser.get(LIVE))
-    assert f"A breaker had been open since {opened_at:%H:%M:%S}. Before: no whole minute" in page
+    assert f"A breaker had been open since {opened_at:%H:%M:%S}. There is no full minute" in page
     assert list_actions(oncall) == ["Close the breaker", "Open the breaker", "End override"]
 
 

@@ -121,7 +121,11 @@ SHARED = {"rate_limit": {"requests_per_minute": 900, "shared_by_instances": True
         (RETRIES, RETRIES | {"retry_budget": {"share_percent": 10}}, "A lower retry budget"),
         ({}, SHARED, "the busiest minute had about 1,140 calls, and the new limit is 900."),
         ({"rate_limit": {"requests_per_minute": 900}}, SHARED, "A shared limit per minute"),
-        ({}, {"rate_limit": {"requests_per_minute": 1_200}}, "A burst that two minutes shared may have exceeded it."),
+        (
+            {},
+            {"rate_limit": {"requests_per_minute": 1_200}},
+            "A burst across a minute boundary may have exceeded the limit",
+        ),
         ({}, {"rate_limit": {"daily_quota": 50}}, "9,000 calls from all instances together. The new limit is 50 for"),
         ({}, {"rate_limit": {"burst_per_second": 5}}, "the effect isn't known"),
     ],

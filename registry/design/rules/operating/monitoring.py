@@ -48,8 +48,7 @@ def check_latency_alert_never(scope: Scope[Metric]) -> RuleResults:
     threshold = Decimal(metric.threshold) * (1_000 if _get_unit(metric) == "s" else 1)
     if limits and threshold > max(limits):
         message = (
-            f"The alert waits for more than {format_ms(float(threshold))}, "
-            f"but every call ends after {format_ms(max(limits))}."
+            f"The alert fires above {format_ms(float(threshold))}, but every call ends after {format_ms(max(limits))}."
         )
         yield "threshold", message, f"Use less than {format_ms(max(limits))}."
 
@@ -123,7 +122,7 @@ def check_alert_after_rto(scope: Scope[Metric]) -> RuleResults:
             "lasting",
             f"The alert waits for {format_duration(metric.lasting)}, but the integration may be down for "
             f"at most {format_duration(rto)}.",
-            "Alert after a small part of the RTO, such as 2 minutes.",
+            "Alert well within the RTO, for example after 2 minutes.",
         )
 
 

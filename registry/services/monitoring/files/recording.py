@@ -55,7 +55,11 @@ def report(
         and patterns
         and not any(fnmatchcase(PureWindowsPath(name).name, read_pattern(text).glob) for text in patterns)
     ):
-        validator.add_error("file_name", f"doesn't fit {patterns[0]}", "Report the signed file, or leave its name out.")
+        validator.add_error(
+            "file_name",
+            f"doesn't fit {patterns[0]}",
+            "Report a file that matches the signed pattern, or omit the name.",
+        )
     validator.raise_if_invalid()
     feed = _lock_feed(integration.pk, environment.pk, contract)
     feed.reported_since = feed.reported_since or now

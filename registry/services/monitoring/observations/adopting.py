@@ -68,9 +68,9 @@ def start_design(observation: Observation, answers: Answers, *, by: Person) -> t
     measurements = Measurement.objects.filter(**pair).select_related("environment")
     measurement = min(measurements, key=lambda candidate: candidate.environment.distance, default=None)
     if not draft_slugs or measurement is None:
-        raise Conflict("These calls are no longer listed without a design.", "Reload the list.")
+        raise Conflict("These calls are no longer in the list of calls without a design.", "Reload the list.")
     if nameless := next(filter(is_nameless, observation.unknown_names), None):
-        raise Conflict(f"{nameless} is not the name of a system.", "Say which system it is first.")
+        raise Conflict(f"{nameless} is not the name of a system.", "Match it to a system first.")
     owned_slugs = set(
         System.objects.filter(team__isnull=False).values_list("slug", flat=True).filter(slug__in=pair.values())
     )

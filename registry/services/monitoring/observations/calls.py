@@ -175,10 +175,10 @@ class CallComparison:
             contradictions += differences.compare_promises(contract, record.sla, summary)
         if traffic.is_sampled:
             contradictions = [difference for difference in contradictions if difference.kind in ("timeout", "latency")]
-            reason = "Only sampled traces have its calls, so load and errors aren't compared."
+            reason = "Its calls appear only in sampled traces, so load and errors aren't compared."
             yield build_entry(State.NOT_OBSERVED, "sampled", title="Load and errors", observed=reason)
         elif not summary.are_outcomes_known:
-            reason = f"No known label says how {format_percent(summary.unknown / summary.calls)} of the calls ended."
+            reason = f"{format_percent(summary.unknown / summary.calls)} of the calls have no recognized status label."
             yield build_entry(State.NOT_OBSERVED, "errors", title="Errors", observed=reason)
         for difference in contradictions:
             yield build_entry(
@@ -198,7 +198,7 @@ class CallComparison:
         if reason := differences.explain_unknown_load(contract, self.environment.slug, summary):
             yield build_entry(State.NOT_OBSERVED, "limit", title="Limit", observed=reason)
         if traffic.reported_at < self.now - SAME_TIME:
-            reason = f"The telemetry has had nothing about it since {traffic.reported_at:%d %B, %H:%M} UTC."
+            reason = f"The telemetry has had no data on these calls since {traffic.reported_at:%d %B, %H:%M} UTC."
             yield build_entry(State.NOT_OBSERVED, "calls", title="Calls", observed=reason)
 
 
@@ -224,7 +224,7 @@ def _describe_quality(traffic: Traffic) -> str:
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
     facts = [f"{format_percent(summary.failed / summary.calls)} errors"]
     if not summary.are_outcomes_known:
-        facts = ["Errors not known (no known label says whether calls failed)"]
+        facts = ["Errors not known (no recognized status label)"]
     counts = {"refused": summary.refused, "without an answer": summary.cut_off + sum(summary.waits.values())}
     facts += [f"{format_percent(count / summary.calls)} {label}" for label, count in counts.items() if count]
     quality = ", ".join([*facts, format_p99(p99) if p99 else "latency not observed"])

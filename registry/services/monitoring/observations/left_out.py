@@ -21,11 +21,11 @@ def explain_unlisted(traffic: Traffic) -> str:
     if traffic.consumer == NO_NAME:
         return "The caller has no usable name."
     if traffic.provider == NO_NAME and not traffic.is_sampled:
-        return "The provider has no usable name. gRPC clients leave it out while they reach no server."
+        return "The provider has no usable name. gRPC clients omit the name when they can't reach a server."
     if traffic.consumer == traffic.provider:
         return "The system calls itself."
     if traffic.provider in traffic.unknown_names and all(_is_registry(pair.server_name) for pair in traffic.pairs):
-        return "These calls go to the registry itself, as those of an SDK do."
+        return "These calls go to the registry itself, for example from an SDK."
     return ""
 
 

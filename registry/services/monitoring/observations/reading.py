@@ -91,11 +91,11 @@ def fetch_sources(client: Client, server: TelemetryServer, reading: Reading) -> 
         discovered = {labels.get("__name__", "") for labels, _ in client.query(DISCOVERY)}
     except QueryError as error:
         discovered = {source.calls[0].partition("{")[0] for source in SOURCES}
-        problem = truncate(f"Only the usual names are read. {error}", 500)
+        problem = truncate(f"Only metrics with standard names are read. {error}", 500)
         reading.sources.append({"name": "", "label": "Names of metrics", "pairs": 0, "problem": problem, "remarks": []})
     dotted = sorted(name for name in discovered if "." in name)
     if dotted and not server.calls_query:
-        problem = truncate(f"Names with dots aren't read. Write own queries for {dotted[0]}.", 500)
+        problem = truncate(f"Names with dots aren't read. Write your own queries for {dotted[0]}.", 500)
         reading.sources.append({"name": "", "label": "Names of metrics", "pairs": 0, "problem": problem, "remarks": []})
     # A service that is down has no current series, and its calls of the window still count.
     reading.metrics = sorted(name for name in discovered | set(server.metrics) if _METRIC_NAME.fullmatch(name))[

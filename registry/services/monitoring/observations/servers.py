@@ -121,6 +121,6 @@ def _check_queries(validator: Validator, connection: Connection) -> None:
     for name in QUERIES:
         query = getattr(connection, name)
         if not query and name != "latency_query":
-            validator.add_error(name, "is missing", "Own queries need both calls and errors.")
+            validator.add_error(name, "is missing", "Enter a query for calls and one for errors.")
         elif query and WINDOW_VARIABLE not in query:
             validator.add_error(name, "has no window", f"Write the range as in rate(calls_total[{WINDOW_VARIABLE}]).")

@@ -73,10 +73,10 @@ class Silence:
                 return f"Only sampled traces of {consumer} are read, and they may miss rare calls."
             return "The telemetry may not cover its protocol, or its provider."
         if names := self._list_possible_aliases(consumer, provider, traffic):
-            return f"Its calls may be among those of names that match no system: {format_names(names)}."
+            return f"Its calls may be recorded under names that match no system: {format_names(names)}."
         since = traffic.quiet_since if traffic else max(min(watched_since), design.approved_at or self.cutoff)
         if max(since, server.complete_since) > self.cutoff:
-            return "No calls so far, but it hasn't been watched for the set time yet."
+            return "No calls so far, but the “Silent after” period hasn't passed yet."
         return ""
 
     def _list_possible_aliases(self, consumer: str, provider: str, traffic: Traffic | None) -> list[str]:

@@ -24,7 +24,7 @@ def _judge(history: FileHistory, evidence: Evidence) -> Promise:
     promise = partial(Promise, Kind.FILE, pointer, f"{terms.contract} arrives by {terms.deadline}")
     if not history.due_files:
         step = Step("See the design", evidence.build_path("design"))
-        return promise(State.NOT_KNOWN, "No days can be read from the schedule", step)
+        return promise(State.NOT_KNOWN, "The delivery days can't be determined from the schedule", step)
     if not history.has_source:
         return promise(State.NOT_SET_UP, "Nothing records the deliveries", Step("Record deliveries", path))
     settled = [due_file for due_file in history.due_files if due_file.outcome != Outcome.AWAITED]

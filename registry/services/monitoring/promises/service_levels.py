@@ -76,4 +76,4 @@ def _judge_latency(level_ms: float, evidence: Evidence, achievement: Achievement
         return State.HOLDS, text
     if p99.low >= level_ms and calls.source == SDK:
         return State.FAILS, text
-    return State.NOT_KNOWN, f"{text}, and it isn't measured more exactly"
+    return State.NOT_KNOWN, f"{text}, which is too imprecise to judge"

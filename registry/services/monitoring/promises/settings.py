@@ -43,7 +43,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     elif evidence.ignored_settings:
         yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(evidence.ignored_settings))}")
     elif doubtful_topics & consumed_names:
-        step = Step("State them for the topic", evidence.build_path("design"))
+        step = Step("Set retries on the topic", evidence.build_path("design"))
         yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)
     elif drift:
         step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")

@@ -1744,7 +1744,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "latency-alert-never",
                 "monitoring.metrics[integration_latency_seconds].threshold",
-                "The alert waits for more than 9 s, but every call ends after 8 s.",
+                "The alert fires above 9 s, but every call ends after 8 s.",
                 "Use less than 8 s.",
             )
         ],
@@ -2071,7 +2071,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "alert-after-rto",
                 "monitoring.metrics[integration_circuit_open].lasting",
                 "The alert waits for 20 s, but the integration may be down for at most 20 s.",
-                "Alert after a small part of the RTO, such as 2 minutes.",
+                "Alert well within the RTO, for example after 2 minutes.",
             )
         ],
     ),

@@ -125,7 +125,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
 
     monkeypatch.setattr(outgoing_http, "send", send)
     settings.CHECK_SECRETS = str(tmp_path)
-    assert "Pact broker are missing or out of date. It responded 401. An operator puts a token" in read_page()
+    assert "Pact broker are missing or out of date. It responded 401. Ask an operator to put a token" in read_page()
     (tmp_path / approved.slug).mkdir()
     (tmp_path / approved.slug / "pact-broker").write_text(secret)
     assert "Pact broker" not in read_page()

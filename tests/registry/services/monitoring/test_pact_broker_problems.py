@@ -61,7 +61,7 @@ def read_problem(integration):
 @pytest.mark.parametrize(
     ("status", "problem"),
     [
-        (400, "It responded 400, as it does if it doesn't know order-service or payment-service."),
+        (400, "It responded 400, which may mean that it doesn't know order-service or payment-service."),
         (503, "It responded 503."),
     ],
 )

@@ -168,8 +168,8 @@ def test_a_contract_is_silent_after_the_set_time_and_until_its_next_call():
         ([Calls("other")], LONG_AGO, "no calls from order-service to anything"),
         ([Calls(server="10.0.0.7")], LONG_AGO, "names that match no system: 10.0.0.7"),
         ([Calls(server="")], LONG_AGO, "(no name)"),
-        ([Calls(per_minute=math.nan)], LONG_AGO, "hasn't been watched for the set time"),
-        ([Calls(per_minute=0)], (300, 0), "hasn't been watched for the set time"),
+        ([Calls(per_minute=math.nan)], LONG_AGO, "period hasn't passed yet"),
+        ([Calls(per_minute=0)], (300, 0), "period hasn't passed yet"),
     ],
 )
 def test_a_contract_is_not_silent_while_there_is_doubt(pairs, times, reason):

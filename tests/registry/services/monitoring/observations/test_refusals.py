@@ -43,7 +43,7 @@ def test_a_team_lead_cannot_decide_about_observed_calls(catalog, cora, decide):
 def test_calls_that_a_colleague_has_ignored_get_no_design(catalog, ann, ada):
     entry = observe_calls_to("bank")
     name_rules.ignore("bank", by=ada)
-    with pytest.raises(Conflict, match="no longer listed without a design"):
+    with pytest.raises(Conflict, match="no longer in the list of calls without a design"):
         adopting.start_design(entry, ANSWERS, by=ann)
     assert not Integration.objects.exists()
 

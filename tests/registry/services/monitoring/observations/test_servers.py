@@ -86,7 +86,7 @@ def test_password_token_tenant_and_private_authority_are_used(tmp_path):
         run_worker()
     assert requests[-1]["Authorization"] == "Bearer open-up"
     assert "open-up" not in server.sealed_secret + "".join(Event.objects.values_list("data", flat=True))
-    with pytest.raises(Invalid, match="is not sent to a new URL"):
+    with pytest.raises(Invalid, match="can't be reused with a new URL"):
         telemetry.connect("https://other.example.com")
 
 

@@ -317,7 +317,7 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     baker.make(System, slug="batch")
     observe("week", url=f"http://{PROVIDER}", minutes=7 * 24 * 60)
     assert list_entries("silent", "title") == []
-    assert "0 % of the last seven days are read" in text(sign_in(ann).get("/problems/"))
+    assert "0 % of the last seven days' data has been read" in text(sign_in(ann).get("/problems/"))
     while TelemetryServer.objects.get().past:
         past.read_due(*past.list_due_servers())
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
