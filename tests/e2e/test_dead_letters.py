@@ -45,7 +45,7 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     expect(page.get_by_role("heading", level=1)).to_have_text("Redrive 1 message")
     expect(page.get_by_text("payment-workers gets 1 message again")).to_be_visible()
     page.get_by_role("button", name="Redrive").dblclick()
-    expect(page.get_by_text("Preparing")).to_be_visible()
+    expect(page.get_by_role("heading", name="Preparing", exact=True)).to_be_visible()
     job = RedriveJob.objects.get()
     sending.advance(job.pk)
     page.evaluate("document.activeElement.blur()")
@@ -67,7 +67,7 @@ def test_the_plan_follows_the_typed_limit(
         page.get_by_label("Only the oldest").fill(limit)
         expect(page.get_by_role("heading", level=1)).to_have_text(f"Redrive {count} messages")
     page.get_by_role("button", name="Redrive").click()
-    expect(page.get_by_text("Preparing")).to_be_visible()
+    expect(page.get_by_role("heading", name="Preparing", exact=True)).to_be_visible()
     assert RedriveJob.objects.get().selector["limit"] == 2
 
 
