@@ -100,7 +100,7 @@ class Judge:
         for pair in pairs:
             sentence = self.check_figure(pair) or "It isn't known how many calls failed"
             overview = text(browser.get(f"/integrations/{self.integrations[pair].slug}/?show=observed"))
-            assert sentence in overview and sentence in text(problems) and "agrees" not in overview
+            assert sentence in overview and sentence in text(problems) and "calls match" not in overview
             current_part = overview.partition("The settings against the measured calls")[0]
             # The signed availability is judged over 30 days, and says so.
             current_part = re.sub(r"[\d.]+ % (available|failed in 30 days)", "", current_part)

@@ -100,7 +100,8 @@ def test_what_is_not_known_says_why_and_never_passes(observe, approved, ann, cas
     assert check.state == "failed" and reason in check.text
     overview = text(sign_in(ann).get(f"/integrations/{approved.slug}/"))
     assert reason in overview and reason in text(sign_in(ann).get("/problems/"))
-    assert "agrees" not in overview and "0 % of calls failed" not in overview and "Error rate Not known" in overview
+    assert "calls match" not in overview and "0 % of calls failed" not in overview
+    assert "Error rate Not known" in overview
 
 
 @pytest.mark.long("telemetry")
