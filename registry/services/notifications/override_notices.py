@@ -8,7 +8,7 @@ from registry.support.page_paths import build_path
 def notify_ending_soon(override: Override, people: set[Person]) -> None:
     integration = override.integration
     title = f"Override ends at {override.expires_at:%H:%M} UTC: {integration.name} in {override.environment.name}"
-    text = f"{override.begun_by.name}’s override ends soon: “{override.reason}” Then the design is served again."
+    text = f"{override.begun_by.name}’s override ends soon: “{override.reason}” Then the approved settings apply again."
     if integration.state != Integration.State.RETIRED:
         text += " If it is still needed, someone on call can extend it."
     notify(people, "override.ending", title, text, build_path("override", integration.slug, override.pk))
