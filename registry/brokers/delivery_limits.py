@@ -19,7 +19,7 @@ def find_hazard(queue: Mapping[str, Any], version: tuple[int, int] | None) -> st
     policy = queue.get("effective_policy_definition")
     policy = {} if policy == [] else policy
     if queue.get("type") != QUORUM or not isinstance(arguments, dict) or not isinstance(policy, dict) or not version:
-        return f"{UNREAD} The management API names a queue's policy only with statistics, and some seconds late."
+        return f"{UNREAD} The management API only reports policies if statistics are on, and a few seconds late."
     stated = (arguments.get("x-delivery-limit"), policy.get("delivery-limit"))
     limits = [limit for limit in stated if limit is not None]
     if not all(isinstance(limit, int) for limit in limits):

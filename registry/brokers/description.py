@@ -121,7 +121,7 @@ class Description:
     delivery_counting_kinds: tuple[str, ...] = ()
     """The kinds of queues that count how often they delivered a message."""
 
-    blind_spot: str = "A consumer that skips or loses a message that it has taken goes unseen."
+    blind_spot: str = "If a consumer takes a message and then skips or loses it, the registry can't detect that."
     """What can't be known about a redrive. Its dialog says so beforehand."""
     assigns_message_ids: bool = False
     """Whether each send gets a new ID, which consumers don't know."""

@@ -55,7 +55,7 @@ KAFKA = Description(
         "": "Kafka does not report the age of the oldest message unless messages are read. It counts offsets, so with"
         " transactions or compaction there are fewer messages."
     },
-    blind_spot="Many clients commit a message before their work is done. Then a hung consumer goes unseen.",
+    blind_spot="Many clients commit a message before processing it. A hung consumer then can't be detected.",
     has_plain_topics=True,
     has_partitions=True,
     list_common_differences=lambda _: ["Each record gets the time of the redrive as its timestamp."],

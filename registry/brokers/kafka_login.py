@@ -40,7 +40,7 @@ def _build_sasl_config(place: QueueAddress, login: str, options: dict[str, str])
     if mechanism == MSK_IAM:
         if not (user and password):
             raise Unreachable(
-                "IAM needs an access key and its secret. Name a key:secret, or aws:default, as credentials."
+                "IAM needs an access key and its secret. Set the credentials to a stored key:secret or to aws:default."
             )
         return _build_token_config(sign_msk_token(user, password, place.token, options["region"]), {})
     return {"sasl.mechanism": mechanism, "sasl.username": user, "sasl.password": password} if login else {}

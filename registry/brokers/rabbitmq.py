@@ -219,7 +219,7 @@ class RabbitMQ(Broker):
     def peek(self, cursor: str, limit: int) -> PeekResult:
         if not self.is_stream:
             raise UnsupportedOperation(
-                "A queue counts every delivery and may drop a message after some. Messages are consumed, or not read."
+                "A queue counts every delivery and may drop a message after too many. It can only be read by consuming."
             )
         position, _, trace = cursor.partition(" ")
         if not position:

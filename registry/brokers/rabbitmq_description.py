@@ -17,7 +17,7 @@ sent.
 def _list_common_differences(topic_kind: str) -> Iterator[str]:
     yield "Each message is sent as persistent."
     if topic_kind != EXCHANGE:
-        yield "If its own exchange may also deliver it to other queues, it arrives through the default exchange."
+        yield "The default exchange is used if a message's original exchange might also route it to other queues."
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
@@ -64,7 +64,7 @@ RABBITMQ = Description(
     " change their place in the queue."
     " If the queue could drop a message that is put back, the registry reads none.",
     delivery_counting_kinds=(QUORUM,),
-    blind_spot="RabbitMQ only counts a queue's messages, so one hung consumer of several can go unseen.",
+    blind_spot="RabbitMQ only counts a queue's messages, so one hung consumer among several may not be detected.",
     has_management_api=True,
     has_routing_keys=True,
     keeps_sent_time=True,

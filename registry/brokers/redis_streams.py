@@ -200,7 +200,7 @@ class RedisStreams(LogBroker, Broker):
         fields = self._build_fields(message)
         if self.field in dict(message.headers) and sum(name == self.field.encode() for name, _ in fields) > 1:
             return SendOutcome(
-                SendStatus.UNFIT, f"A header is called {self.field}, as the field of {self.name} for the body is."
+                SendStatus.UNFIT, f"The header {self.field} has the same name as the body field of {self.name}."
             )
         if not fields:
             return SendOutcome(SendStatus.UNFIT, f"{self.name} needs a JSON object, and this body is not one.")
@@ -297,7 +297,7 @@ def _read_headers(fields: Fields) -> list[tuple[str, Value]]:
 def _raise_if_busy(error: redis.ResponseError) -> None:
     is_busy = isinstance(error, OutOfMemoryError | ReadOnlyError | TryAgainError | ClusterDownError)
     if is_busy or str(error).startswith(("BUSY", "MISCONF", "NOREPLICAS")):
-        raise BrokerBusy(f"Redis takes no writes now: {str(error).rstrip('.')}.") from None
+        raise BrokerBusy(f"Redis is not accepting writes: {str(error).rstrip('.')}.") from None
 
 
 def _describe_error(error: redis.ResponseError) -> str:

@@ -76,7 +76,9 @@ class SQS(Broker):
         parts = urlsplit(place.url)
         if not (parts.username and parts.password):
             # Without a key, the client would look for this machine's credentials, although nobody asked for that.
-            raise Unreachable("SQS needs an access key and its secret. Type them, or name aws:default as credentials.")
+            raise Unreachable(
+                "SQS needs an access key and its secret. Enter them, or set the credentials to aws:default."
+            )
         query = parse_qs(parts.query)
         config = Config(
             # The client would repeat a request whose answer was lost, which could send the message twice.
@@ -161,12 +163,12 @@ class SQS(Broker):
             paging = {"NextToken": response["NextToken"]}
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
-        raise UnsupportedOperation("SQS counts every read as a receive. Messages are consumed, or not read.")
+        raise UnsupportedOperation("SQS counts every read as a receive. A queue can only be read by consuming.")
 
     def find_look_hazard(self) -> str:
         response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=["RedrivePolicy"])
         if response.get("Attributes", {}).get("RedrivePolicy"):
-            return "This queue has a redrive policy, so SQS moves a message away that was received too often."
+            return "This queue has a redrive policy, so SQS moves a message to another queue after too many receives."
         return ""
 
     def take(
@@ -338,11 +340,11 @@ def _check_sendable(body: str, attributes: dict[str, Any]) -> str:
     if not body:
         return "SQS does not accept an empty body."
     if match := UNSENDABLE_CHARACTERS.search(body):
-        return f"SQS carries no body with the character U+{ord(match[0]):04X}."
+        return f"SQS does not accept a body with the character U+{ord(match[0]):04X}."
     if (name := next((header for header in attributes if not NAME.fullmatch(header)), None)) is not None:
         return f"SQS cannot carry a header called {name!r}."
     if len(attributes) > SQS_MAX_ATTRIBUTES:
-        return f"SQS carries {SQS_MAX_ATTRIBUTES} headers, but it has {len(attributes)}."
+        return f"SQS allows {SQS_MAX_ATTRIBUTES} headers, but the message has {len(attributes)}."
     return ""
 
 

@@ -49,7 +49,7 @@ SQS = Description(
     look_risk="The messages are received and put back. That raises their receive count, so a look is refused if"
     " the queue has a redrive policy. Other consumers don't see them for a moment. A standard queue chooses which ones"
     " are shown.",
-    blind_spot="SQS only estimates a queue's length, so a purge or one hung consumer of several can go unseen.",
+    blind_spot="SQS only estimates a queue's length, so a purge or one hung consumer among several may be missed.",
     assigns_message_ids=True,
     limits_header_count=True,
     failure_record=FailureRecord.SOURCE_ARN,

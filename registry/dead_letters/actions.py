@@ -103,7 +103,7 @@ def decide_unknown_results(job: RedriveJob, *, is_done: bool, seen: int, reason:
     locks.lock_owner(job.source)
     keys = list(job.items.filter(IS_SENT, letter__is_result_unknown=True).values_list("letter", flat=True))
     if len(keys) != seen:
-        raise Conflict(f"The number of unknown results is {len(keys):,} now.", "Check them again.")
+        raise Conflict(f"The number of unknown results has changed to {len(keys):,}.", "Check them again.")
     decide = mark_done if is_done else reopen
     return decide(job.source, keys, reason=reason, by=by)
 
@@ -174,7 +174,7 @@ def settle_all_uncertain(job: RedriveJob, *, arrived: bool, seen: int, reason: s
     letters = DeadLetter.objects.filter(pk__in=items.values("letter"), state=State.UNCERTAIN).order_by("pk")
     keys = list(letters.select_for_update(no_key=True).values_list("pk", flat=True))
     if not keys or len(keys) != seen:
-        raise Conflict(f"The number of uncertain messages is {len(keys):,} now.", "Check them again.")
+        raise Conflict(f"The number of uncertain messages has changed to {len(keys):,}.", "Check them again.")
     _settle(job.source, active_job, keys, arrived=arrived, reason=reason, by=by)
     return len(keys)
 

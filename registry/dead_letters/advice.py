@@ -33,7 +33,7 @@ def advise(
         return Advice(
             "wait",
             "Fix the cause first",
-            f"Messages {verb} in the last ten minutes. If you have fixed it since, you can redrive them.",
+            f"Messages {verb} in the last ten minutes. If you have fixed the cause since, you can redrive them.",
         )
     if fails_schema:
         return Advice("edit", "Correct the messages", "They don't match the schema in the design and would fail again.")

@@ -137,15 +137,15 @@ def _validate(source: DeadLetterSource, topic: str, topic_kind: str, origin: str
     others = list(source.destinations.all())
     kinds = {other.topic: other.topic_kind for other in others} | {source.topic: source.topic_kind}
     if topic == source.place:
-        validator.add_error("topic", "is the dead-letter queue itself", "Enter what the consumer reads.")
+        validator.add_error("topic", "is the dead-letter queue itself", "Enter the consumer's queue or topic.")
     elif topic and kinds.get(topic, topic_kind) != topic_kind:
         validator.add_error(
-            "topic_kind", f"differs from what {topic} has elsewhere in this source", "Use the same kind."
+            "topic_kind", f"differs from the kind that {topic} has elsewhere in this source", "Use the same kind."
         )
     if any((other.origin, other.consumer) == (origin, consumer) for other in others):
         validator.add_error("origin", "has a destination already", "Remove that one first, or name a consumer group.")
     if len(others) >= MAX_DESTINATIONS:
-        validator.add_error("topic", f"would be one more than {MAX_DESTINATIONS} destinations", "Remove one first.")
+        validator.add_error("topic", f"would exceed the limit of {MAX_DESTINATIONS} destinations", "Remove one first.")
     validator.raise_if_invalid()
     return {"origin": origin, "consumer": consumer, "topic": topic, "topic_kind": topic_kind}
 

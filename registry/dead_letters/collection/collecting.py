@@ -93,7 +93,7 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
         error_text = report_unexpected(error, source)
         if source.mode == DeadLetterSource.Mode.CONSUME:
             pause = FAILED_WAIT
-            error_text += " It is read again in ten minutes, because its queue may count every attempt."
+            error_text += " The next read is in ten minutes, because the queue may count each read as a delivery."
     release(reader, error_text, through=started_at if is_end and not error_text else None, pause=pause)
     return count
 

@@ -87,7 +87,9 @@ def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
     try:
         with connections.open(source.broker, source.place, source.place_kind) as client:
             if hazard := client.find_look_hazard():
-                raise Conflict(hazard, "No message was touched. Change that, or let the registry take over the queue.")
+                raise Conflict(
+                    hazard, "No message was touched. Fix this in the broker, or let the registry take over the queue."
+                )
             with transaction.atomic():
                 sources.record_event("source.looked", _lock_counted_queue(source), {"at_most": MAX_MESSAGES}, by=by)
             messages = client.look(MAX_MESSAGES)

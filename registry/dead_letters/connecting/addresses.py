@@ -58,7 +58,7 @@ def parse(kind: str, url: str) -> Address:
     if "@" in hosts:
         raise InvalidAddress(
             "contains a password",
-            "Enter the user and the password in their own fields, or name their place under credentials.",
+            "Enter the user and the password in their own fields, or enter where they are stored under credentials.",
         )
     if parts.scheme == SOCKET and description.socket_address:
         address_format = description.socket_address

@@ -59,13 +59,13 @@ def read_secret(reference: str) -> str:
     if source == "env" and name.startswith(VARIABLE_PREFIX):
         if name in os.environ:
             return os.environ[name].strip()
-        raise Unreachable(f"The variable {name} is not set, which should hold user:password.")
+        raise Unreachable(f"The variable {name} is not set. It should contain user:password.")
     if source != "file" or not _is_in_secrets_folder(Path(name)):
         raise Unreachable(f"{reference} is not an allowed folder for broker passwords.")
     try:
         return Path(name).read_text(encoding="utf-8").strip()
     except (OSError, UnicodeError):
-        raise Unreachable(f"The file {name} cannot be read, which should hold user:password.") from None
+        raise Unreachable(f"The file {name} cannot be read. It should contain user:password.") from None
 
 
 @contextmanager

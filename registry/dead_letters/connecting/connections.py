@@ -246,7 +246,7 @@ def _ask_management(broker: Broker, path: str) -> Any:
     )
     if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
         lacks_tag = b"Not management user" in response.body
-        fix = "It needs the tag management." if lacks_tag else "Check its name, password and virtual hosts."
+        fix = "The user needs the “management” tag." if lacks_tag else "Check its name, password and virtual hosts."
         raise BrokerError(f"RabbitMQ's management API refuses the broker's user. {fix}")
     if response.status != HTTPStatus.OK:
         raise BrokerError(f"RabbitMQ's management API answers with status {response.status}.")

@@ -21,7 +21,7 @@ from registry.support.sealing import SourceCipher
 
 MAX_EXAMINED = 200
 """Of more messages than these, the routing keys aren't read."""
-MISSING = "The broker doesn't have it. Create it, and check again."
+MISSING = "The destination doesn't exist on the broker. Create it, and check again."
 
 
 @dataclass(frozen=True, slots=True)

@@ -34,7 +34,9 @@ def seal_password(validator: Validator, password: str | None, fields: Mapping[st
             validator.add_error("password", "is missing", "Type it, or clear the user name.")
         return ""
     if _list_receivers(broker.kind, fields) - _list_receivers(broker.kind, vars(broker)):
-        validator.add_error("password", "would go to another server than before", "Type it again in the broker's form.")
+        validator.add_error(
+            "password", "would go to a different server than before", "Type it again in the broker's form."
+        )
     return broker.sealed_password
 
 

@@ -109,7 +109,7 @@ def _parse_sequence(tokens: deque[Token], depth: int) -> Condition:
         members.append(_parse_member(tokens, depth, joint.text))
     if len(joints) > 1:
         # Other searches disagree on which of the two binds more tightly.
-        raise Invalid([Problem("search", "doesn't know how far OR reaches", "Add brackets, as in (a OR b) c.")])
+        raise Invalid([Problem("search", "mixes AND and OR without brackets", "Add brackets, as in (a OR b) c.")])
     return search_terms.join(members, needs_all=Kind.OR not in joints)
 
 

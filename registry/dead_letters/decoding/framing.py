@@ -83,4 +83,4 @@ def _read_zigzag(content: bytes, start: int) -> tuple[int, int]:
             return number // 2, start + offset + 1
         if byte < 0x80:
             break
-    raise DecodeError("It doesn't say which message of its Protobuf schema it is.")
+    raise DecodeError("It doesn't say which message type of its Protobuf schema it uses.")

@@ -35,7 +35,7 @@ def decode(content: bytes, schema: WriterSchema, choice: list[int] | str) -> Dec
     if message.ByteSize() == size:
         return text, Layer("Protobuf", partial(_encode, type(message)), name)
     if not message.ByteSize():
-        raise DecodeError("It has fields that its Protobuf schema doesn't have, and no others.")
+        raise DecodeError("None of its fields is in its Protobuf schema.")
     return text, Layer("Protobuf without its unknown fields", _refuse_edit, name, is_partial=True)
 
 
@@ -78,7 +78,7 @@ def _find_class(schema: WriterSchema, choice: tuple[int, ...] | str) -> type[Mes
         except KeyError:
             continue
         return message_factory.GetMessageClass(descriptor)
-    raise DecodeError("It is a message that its Protobuf schema doesn't have.")
+    raise DecodeError("Its message type is not in its Protobuf schema.")
 
 
 def _list_candidates(name: str) -> list[str]:

@@ -246,7 +246,7 @@ def send_rest(job: RedriveJob, *, by: Person) -> RedriveJob:
     locked_job = _lock_for_control(job, by)
     if is_bound_by_approval(locked_job, by):
         raise NotAllowed(
-            "This redrive needs a second person, and so does sending the rest without pauses.",
+            "A second person is needed to send the rest of this redrive without pauses.",
             "Ask someone else who is on call.",
         )
     _set_state(locked_job, locked_job.state, stop_percent=100, wave=len(WAVES))

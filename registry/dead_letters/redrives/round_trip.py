@@ -150,7 +150,9 @@ def check(source: DeadLetterSource, plan: Plan, letters: QuerySet[DeadLetter], *
     except SendingForbidden as error:
         trip.refusal = str(error)
     except BrokerBusy as error:
-        trip.obstacles.add(f"{error} The redrive waits until that ends. Where a second failure goes isn't checked yet.")
+        trip.obstacles.add(
+            f"{error} The redrive waits for the broker. The route of a second failure isn't checked yet."
+        )
     except BrokerError as error:
         trip.obstacles.add(f"The registry couldn't check where a second failure goes. {error}")
     trip.doubts.discard("")

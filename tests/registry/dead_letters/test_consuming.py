@@ -172,8 +172,8 @@ def test_unexpected_error_delays_the_next_read(queue: DeadLetterSource, monkeypa
         assert collecting.collect(queue.pk) == 0
     queue.refresh_from_db()
     assert queue.trouble == (
-        "DataError while reading it. See the worker's log. It is read again in ten minutes, because its "
-        "queue may count every attempt."
+        "DataError while reading it. See the worker's log. The next read is in ten minutes, because the "
+        "queue may count each read as a delivery."
     )
     assert background.collect_all() == 0
     assert queue.lease_until is not None

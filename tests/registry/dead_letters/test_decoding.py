@@ -179,8 +179,8 @@ def test_an_edit_never_moves_another_value_to_a_different_branch_of_its_union():
         (build_record(("a", "Unknown")), b"\x02", "Its schema is not a valid Avro schema"),
         ("message A { optional B b = 1; }", b"\0", "Its Protobuf schema can't be used"),
         ("message A {", b"\0", "Its Protobuf schema is not valid"),
-        ("message A { optional int32 a = 1; }", b"\0\x10\x01", "that its Protobuf schema doesn't have, and no others."),
-        ("message A {}", b"\x02\x06", "It is a message that its Protobuf schema doesn't have."),
+        ("message A { optional int32 a = 1; }", b"\0\x10\x01", "None of its fields is in its Protobuf schema."),
+        ("message A {}", b"\x02\x06", "Its message type is not in its Protobuf schema."),
     ],
     ids=range(9),
 )

@@ -48,7 +48,7 @@ def test_only_people_on_call_write_notes_and_edits(letter, paul, action):
 
 def test_unknown_results_are_not_decided_after_their_number_has_changed(letter, ops_on_call):
     job = letters.create_redrive_attempt(letter, by=ops_on_call).item.job
-    with pytest.raises(Conflict, match="The number of unknown results is 0 now"):
+    with pytest.raises(Conflict, match="The number of unknown results has changed to 0"):
         actions.decide_unknown_results(job, is_done=True, seen=1, reason="In the log", by=ops_on_call)
 
 

@@ -96,7 +96,7 @@ def test_an_invalid_destination_is_refused(source, paul, fields, problem):
 def test_the_number_of_destinations_is_limited(source, paul, monkeypatch):
     monkeypatch.setattr(destinations, "MAX_DESTINATIONS", 2)
     destinations.add(source, topic="returns", by=paul)
-    with pytest.raises(Invalid, match="one more than 2 destinations"):
+    with pytest.raises(Invalid, match="exceed the limit of 2 destinations"):
         destinations.add(source, topic="payroll", by=paul)
 
 

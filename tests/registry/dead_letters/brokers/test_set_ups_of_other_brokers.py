@@ -71,4 +71,4 @@ def test_confluent_kafka(scenario, urls):
         scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
         scenario.accept_mapping()
         dialog = scenario.play(commits_early=True)
-    assert "a hung consumer goes unseen" in dialog and "partition is unknown" not in dialog
+    assert "A hung consumer then can't be detected" in dialog and "partition is unknown" not in dialog

@@ -37,7 +37,7 @@ def test_an_unknown_host_is_named(save, explain_failure, monkeypatch):
     ("answer", "problem"),
     [
         (401, "Check its name, password and virtual hosts"),
-        ((401, b'{"reason": "Not management user"}'), "It needs the tag management"),
+        ((401, b'{"reason": "Not management user"}'), "The user needs the “management” tag"),
         (503, "answers with status 503"),
         ("<html>", "not from RabbitMQ's management API"),
     ],

@@ -13,7 +13,7 @@ def oauth_url(closed_port):
 
 def test_a_missing_password_file_is_named(save, explain_failure, closed_port, tmp_path):
     broker = save("redis-streams", f"redis://127.0.0.1:{closed_port}", credentials=f"file:{tmp_path}/login")
-    assert explain_failure(broker) == f"The file {tmp_path}/login cannot be read, which should hold user:password."
+    assert explain_failure(broker) == f"The file {tmp_path}/login cannot be read. It should contain user:password."
 
 
 def test_a_password_of_another_installation_has_to_be_typed_again(save, explain_failure, closed_port):

@@ -139,7 +139,7 @@ def test_uncertain_messages_are_found_and_the_rest_is_decided_together(
     assert list_states(source) == ["published"] * 2 + ["uncertain"] * 3
     assert source.letters.earliest("pk").why == "The registry found it in its destination."
     assert RedriveItem.objects.latest("position").note.startswith(f"Not found in {stream.name} at ")
-    with pytest.raises(Conflict, match="is 3 now"):
+    with pytest.raises(Conflict, match="has changed to 3"):
         actions.settle_all_uncertain(interrupted, arrived=False, seen=5, reason="Not found", by=ops_on_call)
     assert actions.settle_all_uncertain(interrupted, arrived=False, seen=3, reason="Not found", by=ops_on_call) == 3
     assert run_cycles(interrupted).state == "finished"
