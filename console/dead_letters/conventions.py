@@ -28,7 +28,7 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
     removed_headers = forms.CharField(
         required=False,
         label="Headers to remove",
-        help_text="Such as your own count of retries, or fields of a Redis entry. Separate them with commas.",
+        help_text="For example, your own retry counter or fields of a Redis entry. Separate names with commas.",
     )
 
     class Meta:
@@ -51,10 +51,10 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
         }
         fields = tuple(labels)
         help_texts = {
-            "origin_header": "The topic or queue in which it failed.",
-            "id_header": "If it has no other.",
-            "original_message_field": "If a dead letter is an envelope. A redrive then sends only this field.",
-            "removes_mapped_fields": "As release 0.6.0 did. Once you turn this off, name them under Headers to remove.",
+            "origin_header": "The topic or queue in which the message failed.",
+            "id_header": "Used if the message has no other ID.",
+            "original_message_field": "The envelope's field with the failed message. A redrive sends only this field.",
+            "removes_mapped_fields": "As in release 0.6.0. If you turn this off, list them under Headers to remove.",
         }
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:

@@ -39,10 +39,10 @@ class DestinationForm(forms.Form):
         required=False,
         max_length=300,
         label="Failed in",
-        help_text="The topic or queue. Leave it empty if it is the destination itself.",
+        help_text="The topic or queue where the messages failed. Leave it empty if that is the destination.",
     )
     consumer = forms.CharField(
-        required=False, max_length=300, label="Consumer group", help_text="Leave it empty for all of them."
+        required=False, max_length=300, label="Consumer group", help_text="Leave it empty for all groups."
     )
 
     def __init__(self, *args: Any, source: DeadLetterSource, **kwargs: Any) -> None:
@@ -52,7 +52,7 @@ class DestinationForm(forms.Form):
             kind_field.required = False
             if BROKERS[broker.kind].has_free_kinds:
                 kind_field.initial = source.place_kind
-                kind_field.help_text = "The consumer usually expects the field that this source reads."
+                kind_field.help_text = "The consumer usually expects the body in the field that this source reads."
             self.fields["topic_kind"] = kind_field
 
 

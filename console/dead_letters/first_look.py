@@ -40,7 +40,10 @@ class QueueForm(forms.Form):
     """The kind and the name of the chosen queue, with a colon between them."""
     place = forms.CharField(required=False, max_length=300, label="Or enter a name")
     team = forms.ModelChoiceField(
-        Team.objects.none(), to_field_name="slug", empty_label="Choose…", help_text="Its leads manage the source."
+        Team.objects.none(),
+        to_field_name="slug",
+        empty_label="Choose…",
+        help_text="The team's leads manage the source.",
     )
     masked = forms.CharField(
         required=False,
@@ -57,7 +60,7 @@ class QueueForm(forms.Form):
         team.initial = by.memberships.values_list("team__slug", flat=True).first()
         if permissions.may_manage_catalog(by) and not Team.objects.exists():
             self.fields["team"] = forms.CharField(
-                max_length=200, help_text="The name of your first team, which owns it."
+                max_length=200, help_text="The name of your first team, which will own the source."
             )
         if not has_list:
             self.fields["place"].label = "Queue, stream or topic"
@@ -166,7 +169,7 @@ def start_design(request: PageRequest, source: int) -> HttpResponse:
     messages.success(
         request,
         f"The draft has the topics and events seen in {letter_source.place}. Once it is approved, add the source under"
-        " Dead letters: it keeps its messages.",
+        " Dead letters. The source keeps its messages.",
     )
     return redirect("design", integration.slug)
 

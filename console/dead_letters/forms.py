@@ -30,7 +30,7 @@ def build_kind_field(broker: Broker, kinds: tuple[str, ...]) -> forms.Field | No
     if kinds:
         return forms.ChoiceField(label="Kind", choices=[("", "Choose…"), *((kind, kind) for kind in kinds)])
     if BROKERS[broker.kind].has_free_kinds:
-        help_text = "If its name is not “body”."
+        help_text = "Leave it empty if the field is named “body”."
         return forms.CharField(required=False, max_length=20, label="Field with the body", help_text=help_text)
     return None
 
@@ -70,22 +70,22 @@ class BrokerForm(forms.Form):
     removes_password = forms.BooleanField(required=False, label="Remove the stored password")
     credentials = _build_code_field(
         "Credentials",
-        f"Instead of a typed password, where user:password is stored: env:{VARIABLE_PREFIX}… or"
+        f"Instead of typing a password, enter where user:password is stored: env:{VARIABLE_PREFIX}… or"
         f" file:{settings.BROKER_SECRETS}/… For SQS and MSK, aws:default uses the registry's own AWS role.",
     )
     authority = _build_code_field("CA certificate", "The PEM file of a private certificate authority: file:/…")
     client_certificate = _build_code_field("Client certificate", "A PEM file: file:/…")
-    client_key = _build_code_field("Client key", "Only if it isn't in the certificate's file.")
+    client_key = _build_code_field("Client key", "Only needed if the key isn't in the certificate's file.")
     token_url = _build_code_field(
         "Token endpoint",
-        "For Kafka with ?sasl=OAUTHBEARER. The credentials are then client:secret. Without it, they are the token.",
+        "For Kafka with ?sasl=OAUTHBEARER. Credentials are client:secret with an endpoint, or the token without one.",
         max_length=500,
     )
     token_scope = _build_code_field("Token scope")
     management_url = _build_code_field(
         "Management API",
         "For RabbitMQ, such as https://rabbit.example.com:15671. It lists queues, and shows whether redriven"
-        " messages were taken. It gets the same password.",
+        " messages were taken. The broker's password is sent to it.",
         max_length=500,
     )
     schema_registry_url = _build_code_field(
@@ -161,7 +161,7 @@ class SourceSettingsForm(forms.Form):
     returns_within_seconds = forms.IntegerField(
         initial=600,
         label="Back within",
-        help_text="A redriven message is done if it doesn't fail again within this time after it was taken.",
+        help_text="A redriven message is done if it doesn't fail again within this time after a consumer took it.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
     partitioner = forms.ChoiceField(

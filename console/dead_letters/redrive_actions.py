@@ -89,27 +89,27 @@ def resume(job: RedriveJob, typed: FormData, by: Person) -> str:
 @_redrive_action(RedriveNoteForm, field="note")
 def send_rest(job: RedriveJob, typed: FormData, by: Person) -> str:
     jobs.send_rest(job, by=by)
-    return "The rest is being sent. What fails again will be open."
+    return "The rest is being sent. Messages that fail again are reopened."
 
 
 @_redrive_action(RedriveNoteForm, field="note")
 def skip_wait(job: RedriveJob, typed: FormData, by: Person) -> str:
     waves.skip_wait(job, reason=typed["note"], by=by)
-    return "It continues without waiting for the messages sent so far."
+    return "The redrive continues without waiting for the results of the messages sent so far."
 
 
 @_redrive_action(RedriveNoteForm, field="note")
 def cancel(job: RedriveJob, typed: FormData, by: Person) -> str:
     waiting = jobs.get_progress(job).waiting
     jobs.cancel(job, reason=typed["note"], by=by)
-    return f"It is cancelled. {waiting:,} {'message' if waiting == 1 else 'messages'} that were waiting are open again."
+    return f"Cancelled. {waiting:,} {'message' if waiting == 1 else 'messages'} that were waiting are open again."
 
 
 @_redrive_action(RateForm, field="rate")
 def change_rate(job: RedriveJob, typed: FormData, by: Person) -> str:
     rate = parse_rate(typed["rate_per_minute"]) or 0
     jobs.change_rate(job, rate, by=by)
-    return f"It now sends up to {rate:,} a minute."
+    return f"The redrive now sends up to {rate:,} a minute."
 
 
 @_redrive_action(OneMessageForm, field="letter")

@@ -100,7 +100,7 @@ def new(request: PageRequest, slug: str) -> HttpResponse:
             if source.created_at < requested_at:
                 messages.success(request, f"{source.place} moved here from its team, with its messages and settings.")
             else:
-                messages.success(request, f"{source.place} is counted from now on. You can turn on reading below.")
+                messages.success(request, f"Messages in {source.place} are now counted. You can turn on reading below.")
             return redirect("source-settings", source.pk)
     head = subject.build_head_context(integration, by=by, tab="dead-letters")
     context = head | {"form": form, "topics": topics, "has_brokers": Broker.objects.filter(is_active=True).exists()}
@@ -193,7 +193,7 @@ def _describe_searchable_problems(source: DeadLetterSource, by: Person) -> Itera
         return
     for name, paths in searchable_check.propose_paths(source, samples).items():
         proposal = " or ".join(f"“{path}”" for path in paths[:MAX_PATHS]) or "the field's full path"
-        yield f"Searchable “{name}” finds nothing in the latest messages. Write {proposal}."
+        yield f"The searchable field “{name}” was not found in the latest messages. Write {proposal}."
 
 
 def _describe_unchecked(source: DeadLetterSource, old_masks: list[str], reason: str) -> str:

@@ -161,7 +161,7 @@ def test_a_leavers_paused_redrive_passes_to_those_on_call(approved, catalog, ada
     assert sorted(told) == ["otto", "zoe"]
     [task] = sign_in(oncall).get("/").context["tasks"]
     assert (task.action, task.url) == ("Decide", f"/dead-letters/redrives/{job.pk}/")
-    assert "Lea Leaver may no longer redrive" in text(sign_in(oncall).get(task.url))
+    assert "Lea Leaver no longer has permission to redrive" in text(sign_in(oncall).get(task.url))
 
 
 def test_a_review_whose_only_lead_becomes_an_auditor_is_a_task_for_administrators(review, ada, paul):

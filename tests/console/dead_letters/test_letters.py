@@ -127,7 +127,7 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
     parked = letters.create_letter(source, error_class="ValueError")
     ledger.move(parked, State.PARKED, by=oncall)
     client, address = sign_in(oncall), reverse("source", args=[source.pk])
-    assert "ValueError No message waits for a redrive. 0 1" in text(client.get(address))
+    assert "ValueError No messages are waiting for a redrive. 0 1" in text(client.get(address))
     assert "Redrive these" not in text(client.get(address))
     letters.create_letter(source, error_class="ValueError")
     for state, is_offered in (("", True), ("all", True), ("parked", False)):
@@ -155,7 +155,7 @@ def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> 
     assert (page.count("Edited"), page.count("Schema validation failed")) == (1, 1)
     page = text(client.get(reverse("letter", args=[edited.pk])))
     assert f"{oncall.name} edited it" in page
-    assert "Body as it came" in page
+    assert "Body as received" in page
     assert "edited it" not in text(client.get(reverse("letter", args=[other.pk])))
 
 
@@ -372,7 +372,7 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     page_text = text(by_ann.get(url, {"state": "done"}))
     assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in page_text
     assert "Teapot Not covered by the design." in page_text
-    assert "Old No message waits for a redrive." in page_text
+    assert "Old No messages are waiting for a redrive." in page_text
 
 
 def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: Person, by_ann: Client) -> None:

@@ -92,7 +92,7 @@ def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mall
     assert f"failed twice Ask finance {queue.person.name}" in " ".join(row.get_text().split())
     assert retention.expire(queue.source, timezone.now() + timedelta(days=99), 10) == 0
     page = open_letter(queue, second)
-    assert "Ask finance" in text(page) and "Redrive its first body" in text(page)
+    assert "Ask finance" in text(page) and "Redrive as it first failed" in text(page)
     with pytest.raises(NotAllowed):
         edits.restore_first(second, by=mallory)
     with pytest.raises(NotAllowed):
@@ -131,7 +131,7 @@ def test_a_paused_redrive_sends_the_rest(queue, monkeypatch):
     assert queue.work() == []
     job = RedriveJob.objects.get()
     page = queue.browser.get(reverse("redrive", args=[job.pk]))
-    assert "The first one failed again" in text(page) and "Send the rest, and keep what fails" in text(page)
+    assert "The first one failed again" in text(page) and "Send the rest, even if some fail" in text(page)
     RedriveJob.objects.update(needs_second=True)
     with pytest.raises(NotAllowed, match="second person"):
         jobs.send_rest(job, by=queue.person)

@@ -482,7 +482,7 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, ops_on
     assert "Send the next batch now" in text(client.get(address))
     assert client.post(address, {"act": "skip_wait", "note": ""}).status_code == 400
     page = client.post(address, {"act": "skip_wait", "note": "It is in their log"}, follow=True)
-    assert "It continues without waiting" in text(page)
+    assert "The redrive continues without waiting" in text(page)
 
 
 @pytest.mark.slow

@@ -147,7 +147,7 @@ def test_tab_shows_proposed_sources_until_they_are_defined(approved: Integration
     assert "Is out of range. Write a number from 1 to 3,650." in text(same)
     assert form(same)["masked"].strip() == "card.number"
     saved = client.post(address, form_data | {"masked": "card.number\ncustomer.email"}, follow=True)
-    assert f"{TOPIC}.dead is counted from now on." in text(saved)
+    assert f"Messages in {TOPIC}.dead are now counted." in text(saved)
     source = DeadLetterSource.objects.get()
     assert (source.mode, source.masked, source.unknown_policy) == ("counts", ["card.number", "customer.email"], "")
     with QueryLimit(15):
