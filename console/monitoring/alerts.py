@@ -10,6 +10,7 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.charts.history_charts import choose_environment
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm, TextListField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
@@ -66,6 +67,10 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
     }
 
 
+class ReceiversForm(ActionForm):
+    receiver = TextListField()
+
+
 def send_test(request: PageRequest, slug: str) -> HttpResponse:
     integration, by = subject.find(slug), get_user(request)
     permissions.require_alert_handler(by)
@@ -73,7 +78,7 @@ def send_test(request: PageRequest, slug: str) -> HttpResponse:
     if not key:
         return redirect("integration-alerts", slug)
     if request.method == "POST":
-        alert_tests.send(integration, key, seen_receivers=request.POST.getlist("receiver"), by=by)
+        alert_tests.send(integration, key, seen_receivers=ReceiversForm.read(request)["receiver"], by=by)
         return redirect("integration-alerts", slug)
     context = {"integration": integration, "test": alert_tests.plan(integration, key)}
     return render(request, "console/monitoring/alert_test.html", context)

@@ -34,13 +34,20 @@ class ServersForm(forms.Form):
     prometheus = forms.CharField(label="URL of Prometheus", help_text="Such as http://localhost:9090")
     alertmanager = forms.CharField(label="URL of Alertmanager", help_text="Such as http://localhost:9093")
 
+    def __init__(self, servers: Servers, posted: Any) -> None:
+        """A connected server is changed on its own page, which also has its credentials."""
+        super().__init__(posted)
+        for name in ("prometheus", "alertmanager"):
+            if getattr(servers, name):
+                del self.fields[name]
+
 
 def set_up_alerts(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     permissions.require_broker_reader(by)
     environment = _get_production()
     servers = load_servers(environment)
-    form = _build_form(servers, request.POST if request.method == "POST" else None)
+    form = ServersForm(servers, request.POST if request.method == "POST" else None)
     if form.is_bound:
         permissions.require_telemetry_editor(by)
     if form.is_valid() and _connect(form, environment, by=by):
@@ -57,7 +64,7 @@ def issue_token(request: PageRequest) -> HttpResponse:
     environment = _get_production()
     servers = load_servers(environment)
     _, secret = tokens.issue_personal(name="Alertmanager", person=by, by=by)
-    return _render(request, environment, servers, _build_form(servers, None), secret)
+    return _render(request, environment, servers, ServersForm(servers, None), secret)
 
 
 def _get_production() -> Environment:
@@ -65,15 +72,6 @@ def _get_production() -> Environment:
     if environment is None:
         raise Conflict("There is no environment yet.", "Add one under Settings.")
     return environment
-
-
-def _build_form(servers: Servers, posted: Any) -> ServersForm:
-    """A connected server is changed on its own page, which also has its credentials."""
-    form = ServersForm(posted)
-    for name in ("prometheus", "alertmanager"):
-        if getattr(servers, name):
-            del form.fields[name]
-    return form
 
 
 @transaction.atomic
