@@ -57,7 +57,7 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
 
     browser, url = browsing.sign_in(oncall), f"{ALERTS}test/?alert={BREAKER}"
     page = browser.get(url)
-    assert "It goes to webhook https://example.com/checkout" in browsing.text(page)
+    assert "The test alert goes to webhook https://example.com/checkout" in browsing.text(page)
     browser.post(url, browsing.form(page))
     wait_for(lambda: monitoring.notifications and "It reached Alertmanager" in read_page())
     [test] = monitoring.notifications

@@ -90,7 +90,7 @@ def test_a_payment_provider_with_webhooks(visit, picture):
     picture(author.page, "vendor-webhooks")
     assert [
         word
-        for word in ("PagerDuty", "Bearer", "/v1/v1", "dlq", "Auth token", "RATE_LIMITED", "which team")
+        for word in ("PagerDuty", "Bearer", "/v1/v1", "dlq", "Auth token", "RATE_LIMITED", "[team]")
         if word in text
     ] == []
     facts = ["Basic", "Keys are kept for 1 day", "replays even a 500", "Daily quota: none", "Pact broker: none"]

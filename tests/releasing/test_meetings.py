@@ -304,5 +304,5 @@ def test_cancelling_names_the_schedule_that_depends_on_it(judge, installation):
     judge.take("schedule", "staging", version=1, minutes=10, by="abe")
     judge.take("schedule", "production", version=1, minutes=90, by="abe")
     judge.take("cancel_schedule", "staging", by="bea")
-    assert "in Production is then refused" in installation.plan["notes"][0]
+    assert "in Production will then be refused" in installation.plan["notes"][0]
     assert installation.was_told("schedule", "staging", "abe")
