@@ -93,16 +93,16 @@ BUGS = {
         f"{SDK}/events.py",
         """\
         for statement in claim.list_statements(cursor):
-            cursor.execute(*statement)
+            cursor.execute(*adapt(statement, placeholder))
         if claim.is_new:
             effect(cursor)
 """,
         """\
-        cursor.execute(*claim.build_lookup())
+        cursor.execute(*adapt(claim.build_lookup(), placeholder))
         claim.is_new = cursor.fetchone() is None
         if claim.is_new:
             effect(cursor)
-            cursor.execute(*next(claim.list_statements(cursor)))
+            cursor.execute(*adapt(next(claim.list_statements(cursor)), placeholder))
 """,
         ("tests/sdk/test_concurrent_events.py::test_exactly_one_concurrent_worker_processes_an_event",),
     ),
