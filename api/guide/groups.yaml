@@ -110,7 +110,7 @@
     update_description: Send an API description
     download_description: Download an API description
     list_followed_sources: List followed URLs
-    follow_source: Follow a URL
+    follow_source: Sync from a URL
     read_source: Read a followed URL now
     unfollow_source: Stop following a URL
     attach_file: Attach a file to a draft

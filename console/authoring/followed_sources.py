@@ -65,7 +65,7 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
     if form.is_valid() and (source := _try_follow(form, integration, by)):
         return _report_outcome(request, source)
     context = {
-        "title": "Follow a URL",
+        "title": "Sync from a URL",
         "lead": "Changes are saved to a draft in your name. Nothing is released without a review.",
         "crumb": Link(integration.name, build_list_url(slug)),
         "form": form,

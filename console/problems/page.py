@@ -213,13 +213,13 @@ class Sources:
 
 
 SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
-    "outages": ("Failing or unknown calls", Sources.read_outages),
+    "outages": ("Calls failing, or no data", Sources.read_outages),
     "registry": ("The registry itself", Sources.read_own_state),
     "alerts": ("Alerts", Sources.read_alerts),
     "dead-letters": ("Dead letters", Sources.read_dead_letters),
     "overrides": ("Overrides", Sources.read_overrides),
     "instances": ("Instances", Sources.read_instances),
-    "promises": ("Signed, but not confirmed", Sources.read_promises),
+    "promises": ("Failing or missing checks", Sources.read_promises),
     "differences": ("Differs from its design", Sources.read_differences),
     "undesigned": ("Without a design", Sources.read_undesigned),
     "reviews": ("Reviews that can't finish", Sources.read_reviews),
@@ -227,7 +227,7 @@ SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
 }
 SIDE_LISTS = {
     "not-observed": ("Not observed", Sources.read_gaps),
-    "left-out": ("Calls that are left out", Sources.read_left_out),
+    "left-out": ("Ignored calls", Sources.read_left_out),
     "ended-alerts": ("Alerts that ended", Sources.read_ended_alerts),
 }
 """Lists that belong here, although their rows aren't problems."""

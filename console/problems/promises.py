@@ -32,7 +32,9 @@ def describe_gaps(summaries: Iterable[PromiseSummary]) -> Iterator[ActionRow]:
         gap, integration = summary.gaps[0], summary.integration
         urgency, icon, word = LOOKS[gap["state"]]
         others = sum(other["environment"] == gap["environment"] for other in summary.gaps) - 1
-        text = f"{word}: {gap['sentence']}. {gap['evidence']}." + (f" And {others} more." if others else "")
+        text = f"{word}: the check “{gap['sentence']}”. {gap['evidence']}."
+        if others:
+            text += f" Other checks that need attention: {others}."
         url = reverse(
             "integration", args=[integration.slug], query={"environment": gap["environment"]}, fragment="promises"
         )

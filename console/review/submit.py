@@ -106,7 +106,7 @@ def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
         return _render_submit_page(request, integration, draft, [], notice, status=409)
     other_signers = list_signers(review, review.minimums)[1:]
     names = join_words(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
-    message = f"Submitted. Waiting for signatures: {names}." if names else "Submitted."
+    message = f"Submitted. These people can sign: {names}." if names else "Submitted."
     if signs and _has_confirmed(typed, review):
         messages.success(request, message)
         # The browser sends the same form to the page that signs, which knows every way to confirm a signature.

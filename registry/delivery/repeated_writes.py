@@ -76,7 +76,7 @@ def _describe_answer(contract: Contract) -> str:
     if contract.idempotent is False:
         return "No."
     if contract.idempotency_header:
-        return f"Yes, with the header {contract.idempotency_header}, which the provider has to obey."
+        return f"Yes, with the header {contract.idempotency_header}, if the provider uses it to skip duplicates."
     if repeats.is_safe_by_nature(contract):
         return "Yes, by its nature."
     return "Yes, without a header." if contract.idempotent else "Not stated."

@@ -92,7 +92,7 @@ def test_override_is_started_and_ended_from_the_board(
     page.goto("/problems/?source=overrides")
     page.get_by_role("link", name="Override of Orders to payments").first.click()
     expect(page.get_by_role("main")).to_contain_text("payments-api: is forced open")
-    expect(page.get_by_text("has to review it")).to_be_visible()
+    expect(page.get_by_text("needs a follow-up review")).to_be_visible()
 
 
 def test_override_is_extended(

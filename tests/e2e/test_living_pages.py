@@ -39,7 +39,7 @@ def test_banner_diagram_and_charts_follow_the_current_reading_together(visit, li
     assert page.locator("[data-measures=error_percent] [data-value]").inner_text() == "60 %"
     assert page.locator("#topology .topo-label.is-failing").text_content() == "60 % failed"
     assert list_page_problems(page) == []
-    page.get_by_role("link", name="Alerts and their files").click()
+    page.get_by_role("link", name="Alert rules").click()
     page.get_by_text("Files for monitoring tools").click()
     assert list_page_problems(page) == []
 

@@ -278,7 +278,7 @@ class Definition(Part):
     location: Line | None = optional_field("sftp://files.example.com/settlement/in", protocol="file")
     """Files: the folder or bucket that contains the files."""
     written_by: Side | None = optional_field("consumer", protocol="file")
-    """Files: the side that writes them. The consumer connects, so choose it for an upload."""
+    """Files: the side that creates them. For an upload, that is the consumer."""
     first_load: Line | None = optional_field("One year of history", protocol="file")
     """Files: what is sent once, at the start."""
     bad_file: Line | None = optional_field("It is moved to /rejected", protocol="file")
@@ -288,7 +288,7 @@ class Definition(Part):
     schedule: Line | None = optional_field("30 2 * * * Europe/Amsterdam")
     """When files are written or calls are made: cron, an ISO 8601 interval, or words such as daily at 02:30 UTC."""
     deadline: Deadline | None = optional_field("04:00 Europe/Amsterdam", protocol="file")
-    """Files: the time by which the file of a scheduled day has arrived, with its time zone."""
+    """Files: the latest time at which each file must arrive, with its time zone."""
     encryption: Line | None = optional_field("PGP, with the reader's public key", protocol="file")
     """Files: how the content is encrypted."""
     completeness: Line | None = optional_field("Renamed from *.partial; the trailer has the count", protocol="file")
@@ -344,7 +344,7 @@ class Contract(Part):
     address: Line | None = optional_field("mllp://lab.example.com:6661")
     """Where the provider is reached, with any scheme. Only people read it: it is never called or served."""
     idempotent: YesNo | None = optional_field(True)
-    """Whether repeating a request has no further effect."""
+    """Whether the same request or file can be sent twice without harm."""
     idempotent_by_nature: YesNo | None = optional_field(True, title="Idempotent by its nature")
     """Whether the SDKs also repeat each listed POST and PATCH of an idempotent contract that names no header."""
     idempotency_header: Line | None = optional_field("Idempotency-Key")

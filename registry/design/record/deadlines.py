@@ -32,7 +32,9 @@ def _normalize(text: str) -> str:
         hour = hour % 12 + (12 if half == "p" else 0)
     zone = _index_zones().get(zone_text.replace(" ", "_"))
     if zone is None:
-        raise build_error("deadline", "has no time zone with a place's name" if zone_text else "has no time zone", _FIX)
+        raise build_error(
+            "deadline", "needs a time zone that is named after a city" if zone_text else "has no time zone", _FIX
+        )
     return f"{hour:02}:{minute or '00'} {zone}"
 
 

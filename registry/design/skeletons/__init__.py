@@ -110,7 +110,7 @@ TEMPLATES = (
     ),
     Template(
         "complete",
-        "The complete document",
+        "All sections of the template",
         "A REST and a gRPC contract, and events, as in the Integration Design Document.",
         "bidirectional",
         ("rest", "grpc"),

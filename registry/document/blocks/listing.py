@@ -47,11 +47,11 @@ BLOCKS = {
     "contracts.*.policy.rate_limit": PolicyBlock("Rate limits", "rate_limit"),
     "contracts.*.policy.timeouts": TimeoutsBlock("Timeouts", "timeouts"),
     "contracts.*.policy.operations": OperationSettingsList(
-        "Settings of operations", "add_settings", prompt="Name an operation whose settings differ"
+        "Settings per operation", "add_settings", prompt="Name an operation whose settings differ"
     ),
     "contracts.*.policy.operations.*": OperationSettingsBlock("Settings of", "operation_policy", 0),
     "contracts.*.policy.environments": EnvironmentList(
-        "Settings of environments", "add_settings", prompt="Name an environment whose settings differ"
+        "Settings per environment", "add_settings", prompt="Name an environment whose settings differ"
     ),
     "contracts.*.policy.environments.*": PolicyBlock("Settings in", "environment_policy", 0),
     "events": EventList("Events", prompt="Type the name of an event, or paste a CloudEvent"),

@@ -258,7 +258,7 @@ def _describe_load(calls: _Calls) -> str:
     if percent := calls.policy.retry_budget.share_percent:
         return f" The retry budget keeps the extra load on a failing provider to about {percent} %."
     figures = f": {expected * attempts:,} calls a minute instead of {expected:,}" if expected else ""
-    return f" A provider that fails at once gets up to {attempts} times the load{figures}."
+    return f" If every call fails immediately, the provider gets up to {attempts} times the load{figures}."
 
 
 def _build_bar(segment: Segment, scale_ms: int) -> Bar:

@@ -52,7 +52,7 @@ def load_differences(integration: Integration, record: DesignRecord, content_has
         for address, path in paths.items():
             environments[address][_format(path[-1], _look_up(release.settings, path))].append(release.environment.name)
     sentences = {
-        address: ";\n".join(f"live in {join_words(names)}: {text}" for text, names in by_text.items())
+        address: ";\n".join(f"is currently {text} in {join_words(names)}" for text, names in by_text.items())
         for address, by_text in environments.items()
     }
     return LiveDifferences(sentences, behind)

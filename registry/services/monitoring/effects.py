@@ -59,11 +59,11 @@ def describe_result(release: Release | None, minutes: Sequence[Minute], opened_s
     if 0 < opened_s < at_s:
         sentences.append(f"A breaker had been open since {_format_time(opened_s)}.")
     if at_s - 120 < find_failing_since(minutes) <= at_s:
-        sentences.append("There is no full minute of the outage before that to compare with.")
+        sentences.append("The outage had only just begun, so there are no earlier figures to compare.")
     elif before:
         sentences.append(f"In the minute to {_format_time(before[0].starts_s + 60)}: {read_minutes(before).sentence}.")
     if since:
         sentences.append(f"Reported since {_format_time(since[-1].starts_s)}: {read_minutes(since).sentence}.")
     else:
-        sentences.append("Since: no figure yet.")
+        sentences.append("It is too early to see the effect.")
     return " ".join(sentences).strip()

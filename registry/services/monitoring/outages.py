@@ -189,11 +189,11 @@ class Outage:
 
     def _describe_cause(self, caller: Caller) -> str:
         if self.is_broken and self.is_recovering:
-            return f"The latest calls succeeded. Before: {caller.cause}"
+            return f"The latest calls succeeded. The earlier problem was: {caller.cause}"
         newest = next(iter(caller.minutes), None)
         is_only_rejecting = newest and newest.rejected and not newest.calls and caller.reading.open_breakers
         if is_only_rejecting and caller.reading.cause != "rejected" and not caller.is_forced_open:
-            return f"The open breaker rejects the calls. Before: {caller.cause}"
+            return f"The open breaker rejects the calls. Why it opened: {caller.cause}"
         return caller.cause
 
 

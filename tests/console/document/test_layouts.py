@@ -150,7 +150,8 @@ def test_a_deadline_has_one_stored_spelling(typed):
 
 
 @pytest.mark.parametrize(
-    ("typed", "cause"), [("04:00", "no time zone"), ("4:00 EST", "place's name"), ("25:00 UTC", "not a time of day")]
+    ("typed", "cause"),
+    [("04:00", "no time zone"), ("4:00 EST", "named after a city"), ("25:00 UTC", "not a time of day")],
 )
 def test_an_unclear_deadline_is_refused(typed, cause):
     with pytest.raises(InvalidRecord, match=cause):

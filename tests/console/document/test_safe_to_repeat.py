@@ -47,7 +47,12 @@ def answer(client, header, choice):
     [
         ("rest", "no", (False, None), "No."),
         ("rest", "nature", (True, None), "Yes, by its nature."),
-        ("rest", "header", (True, "X-Once"), "Yes, with the header X-Once, which the provider has to obey."),
+        (
+            "rest",
+            "header",
+            (True, "X-Once"),
+            "Yes, with the header X-Once, if the provider uses it to skip duplicates.",
+        ),
         ("grpc", "no", (False, None), "No. The SDKs send each write once."),
         ("grpc", "nature", (True, None), "Yes, by its nature."),
         ("graphql", "no", (False, None), "No. The SDKs send each write once."),

@@ -108,7 +108,7 @@ def test_the_overview_says_what_needs_attention(approved, ann, report):
     report(0, 10, instance="b")
     with QueryLimit(36):
         page = text(client.get(url))
-    assert "Breaker open in 1 of 2." in page
+    assert "The breaker is open in 1 of 2 instances." in page
     assert "Circuit breaker open in 1 of 2" in page
     assert approved.in_force.record.overview.purpose in html.unescape(page)
 
@@ -171,7 +171,7 @@ def test_the_time_line_has_attempts_and_waits_until_the_total_timeout():
     ]
     assert timeline.sentence == (
         "Worst case: 2.5 s, with time for 3 of 4 attempts."
-        " A provider that fails at once gets up to 4 times the load: 400 calls a minute instead of 100."
+        " If every call fails immediately, the provider gets up to 4 times the load: 400 calls a minute instead of 100."
     )
 
 

@@ -87,7 +87,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     service.run(2, "open", bad=4, rejected=96)
     page = text(browser.get(LIVE))
-    assert f"A breaker had been open since {opened_at:%H:%M:%S}. There is no full minute" in page
+    assert f"A breaker had been open since {opened_at:%H:%M:%S}. The outage had only just" in page
     assert list_actions(oncall) == ["Close the breaker", "Open the breaker", "End override"]
 
 
@@ -98,7 +98,7 @@ def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     assert f"{220 * minutes:.0f} of {240 * minutes:.0f} failed calls were never sent" in text(browser.get(OVERVIEW))
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."
-    assert "Since: no figure yet." in text(browser.get(LIVE))
+    assert "It is too early to see the effect." in text(browser.get(LIVE))
     first_minute = (service.now + timedelta(seconds=89)).replace(second=0)
     service.run(2, good=166, bad=74)
     overview = text(browser.get(OVERVIEW))

@@ -125,9 +125,11 @@ def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
 
 def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
     fleet.run(2, answer_ms=9_000)
-    assert "The open breaker rejects the calls. Before: Calls hit" in fleet.run(2, calls=0, rejected=20, breaker="open")
+    assert "The open breaker rejects the calls. Why it opened: Calls hit" in fleet.run(
+        2, calls=0, rejected=20, breaker="open"
+    )
     fleet.run(2, answer_ms=9_000)
-    assert "The latest calls succeeded. Before: Calls hit" in fleet.run(1, calls=1)
+    assert "The latest calls succeeded. The earlier problem was: Calls hit" in fleet.run(1, calls=1)
 
 
 def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet, approved, catalog):

@@ -32,7 +32,7 @@ def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     assert (
         "Broken now No failure is reported. Unmeasured calls can fail unnoticed. To tidy up Nothing to tidy up." in page
     )
-    assert "Calls are not observed in:" in page
+    assert "There is no telemetry from" in page
 
 
 @pytest.mark.slow
@@ -200,7 +200,7 @@ def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zo
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     report_minutes((35, 35, "closed"), timeouts=35)
     page = text(sign_in(oncall).get("/problems/"))
-    assert f"Calls hit the read timeout of 2 s. Just before: {approved.name} 1.1" in page
+    assert f"Calls hit the read timeout of 2 s. Changed around the start of the outage: {approved.name} 1.1" in page
     (card,) = list_cards(zoe)
     assert card.actions[0].label == "Roll back to 1.0" and sign_in(zoe).get(card.actions[0].url).status_code == 200
 
@@ -208,7 +208,7 @@ def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zo
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
     this_minute = report_minutes((9, 0, "open"), (9, 0, "closed"), (9, 0, "open"), (9, 0, "half_open"), (9, 0, "open"))
     assert list_cards(oncall)[0].outage.since.replace(second=0, microsecond=0) == this_minute - timedelta(minutes=2)
-    assert "Breaker open in 1 for 2" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))
+    assert "Breaker open in 1 instance for 2" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,7 @@ def test_submit_page_lists_the_required_signers(draft: Revision, ann: Person, zo
     seats = text(page).split("Required signatures: ")[1].partition(" approver ")[2]
     assert seats.startswith(
         "Author You, Ann Archer Consumer team lead Cora Cole Provider team lead Paul Pratt "
-        "Platform/infra Ivy Ives Approver Zoe Zimmer Required by: default rule"
+        "Platform/infra Ivy Ives Approver Zoe Zimmer These signatures are required by the default rule"
     )
 
 
@@ -58,7 +58,7 @@ def test_submitting_freezes_the_draft_and_leads_to_the_review(draft: Revision, a
     browser = sign_in(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First version"}, follow=True)
     assert response.redirect_chain == [(REVIEW, 302)]
-    assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt and Ivy Ives" in text(response)
+    assert "Submitted. These people can sign: Cora Cole, Paul Pratt and Ivy Ives" in text(response)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 
@@ -333,8 +333,8 @@ def test_fifth_signature_approves_and_releases_the_version(
         page = browser.get(build_sign_url(role), {"seen": review.content_hash})
         last = role == "approver"
         assert (
-            "This is the last signature. 1.0 is approved and served in Local, Staging and Production immediately."
-            in text(page)
+            "This is the last signature. When you sign, "
+            "1.0 is approved and served in Local, Staging and Production immediately." in text(page)
         ) == last
         response = browser.post(build_sign_url(role), form(page) | {"password": person.username}, follow=True)
         assert response.redirect_chain == [(f"{REVIEW}?signed={role}", 302)]

@@ -123,11 +123,11 @@ def _assess_timeouts(network: Network, old: Call | None, new: Call | None, envir
     longest = max(new_ms, old_ms or 0)
     for timeout_ms, chain in network.list_impatient_callers(new, below_ms=longest)[:MAX_CALLERS]:
         suffix = f" in {environment}" if environment else ""
-        before = "" if old_ms is None else f", {format_ms(old_ms)} before"
+        before = "" if old_ms is None else f" instead of {format_ms(old_ms)}"
         yield Impact(
-            f"{chain[0].consumer} waits {format_ms(timeout_ms)} for {chain[0].provider}; "
-            f"this call may take {format_ms(new_ms)}"
-            f"{suffix}{before}: {format_route(chain)}.",
+            f"{chain[0].consumer} waits {format_ms(timeout_ms)} for {chain[0].provider}. "
+            f"This call may take up to {format_ms(new_ms)}"
+            f"{before}{suffix} ({format_route(chain)}).",
             "neutral" if old_ms is None else _judge(old_ms, new_ms),
             _list_related_places(chain, (old, new)),
         )

@@ -232,4 +232,4 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
         yield "schedule-unread", "schedule", "No times can be calculated from this text.", fix
     if schedule.is_by_clock and not schedule.zone:
         fix = "Add one such as Europe/Amsterdam, or UTC."
-        yield "schedule-zone-missing", "schedule", "It names a time of day, but no time zone.", fix
+        yield "schedule-zone-missing", "schedule", "The schedule has no time zone.", fix

@@ -35,7 +35,7 @@ def check_latency_alert_estimated(scope: Scope[Metric]) -> RuleResults:
         return
     lower, upper = bucket
     limit = upper if metric.condition == "above" and _can_exceed(scope.record, upper) else lower
-    message = f"Calls between {format_ms(lower)} and {format_ms(upper)} can't be told apart, so the alert may be false."
+    message = f"The latency buckets jump from {format_ms(lower)} to {format_ms(upper)}, so the alert may fire wrongly."
     repair = set_value(f"Set the threshold to {format_ms(limit)}", "threshold", format_decimal(limit / factor))
     yield "threshold", message, f"Use {format_ms(limit)}.", repair
 

@@ -170,7 +170,7 @@ def _describe_approval(plan: Plan) -> Note:
         detail = f"It gets this version only if an approver {verb} it, which undoes the rollback."
         return Note(f"{name} stays rolled back to {served.version}.", detail, True)
     if not plan.makes_release:
-        return Note(headline, "It gets this version only by promotion.")
+        return Note(headline, "It gets the new version only when someone promotes it.")
     if risks.list_standing_rollbacks(plan.before):
         return Note(headline, "The approval releases this version there: it has none of the rolled-back values.")
     return Note(headline, "The approval releases this version there.")

@@ -1866,7 +1866,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "latency-alert-estimated",
                 "monitoring.metrics[integration_latency_p99_ms].threshold",
-                "Calls between 500 ms and 1 s can't be told apart, so the alert may be false.",
+                "The latency buckets jump from 500 ms to 1 s, so the alert may fire wrongly.",
                 "Use 1 s.",
             )
         ],
@@ -2327,7 +2327,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-zone-missing",
                 "contracts[payments-api].definition.schedule",
-                "It names a time of day, but no time zone.",
+                "The schedule has no time zone.",
                 "Add one such as Europe/Amsterdam, or UTC.",
             ),
         ],
