@@ -135,6 +135,6 @@ def _merge(payloads: list[dict[str, Any]]) -> dict[str, Any]:
     sections += ["\n".join([*subjects, link]) for link, subjects in subjects_by_link.items()]
     subject = f"{mails[0]['subject']} (and {len(mails) - 1:,} more)"
     if len({mail["kind"] for mail in mails}) > 1:
-        subject = f"{len(mails):,} notifications of different kinds, including “{mails[0]['subject']}”"
+        subject = f"{mails[0]['subject']} (1 of {len(mails):,} notifications in this e-mail)"
     keys = list(chain.from_iterable(mail.get("notices", ()) for mail in mails))
     return {"to": mails[0]["to"], "notices": keys, "subject": subject, "text": "\n\n----------\n\n".join(sections)}

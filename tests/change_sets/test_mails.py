@@ -36,7 +36,7 @@ def test_a_burst_becomes_one_mail_with_the_requests_first(approved, ann, cora):
     review_notices.send_reminder(approved.reviews.get(), {cora: Role.CONSUMER_LEAD})
     assert receive(cora, seconds=10) == []
     [mail] = receive(cora, seconds=30)
-    assert mail.subject == "2 notifications of different kinds, including “Still to sign: Orders to payments 0.1”"
+    assert mail.subject == "Still to sign: Orders to payments 0.1 (1 of 2 notifications in this e-mail)"
     assert "Too old" in mail.body
     assert receive(cora, days=2) == []
 

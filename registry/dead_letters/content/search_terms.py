@@ -60,7 +60,8 @@ class Term:
             verbs = ("fits the pattern", "does not fit the pattern")
         words = f"{field} {verbs[self.is_negated]} “{value}”"
         if self.may_be_text:
-            return f"{words} (without that field, {Term(self.text, is_negated=self.is_negated).describe()})"
+            verb = "must not" if self.is_negated else "must"
+            return f"{words} (a message with no such field {verb} contain “{self.text}”)"
         return words
 
 

@@ -81,7 +81,7 @@ def test_sources_are_sorted_by_oldest_message(source: DeadLetterSource, by_ann: 
         "empty",
     ]  # The log has nothing waiting.
     assert sorted(places, key=lambda name: page_text.index(f"{name} from")) == places
-    assert page_text.count("of the collected ones") == 1
+    assert page_text.count("oldest open message") == 1
 
 
 def test_source_age_falls_back_to_the_ledger(source: DeadLetterSource, by_ann: Client) -> None:

@@ -81,7 +81,7 @@ def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mall
     actions.add_note(first, text="Ask finance", by=queue.person)
     actions.assign(queue.source, [first.pk], to=queue.person, by=queue.person)
     dialog = queue.open_dialog()
-    assert "may get empty messages" in text(dialog) and "The body is in the field body" in text(dialog)
+    assert "may get empty messages" in text(dialog) and "in a field named body" in text(dialog)
     queue.press(dialog, "retry", act="send")
     assert "still uses this destination" in text(queue.press(dialog, "retry", repair=queue.topic))
     assert "no such stream" in text(queue.press(dialog, "retry", repair="other"))
