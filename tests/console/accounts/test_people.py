@@ -1,6 +1,7 @@
 """Invitations, roles, teams and deactivation, and the first administrator."""
 
 import io
+from typing import Any
 
 import pytest
 from django.core.management import CommandError, call_command
@@ -73,6 +74,7 @@ def test_many_teams_are_entered_by_name(ada, ann):
 def test_administrators_cannot_lock_themselves_out(ada):
     client = sign_in(ada)
     assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("active/", "invite/")] == [403, 403]
+    fields: dict[str, Any]
     for fields in ({"roles": []}, {"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
         assert edit(client, f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400
     assert client.get("/people/invite/").status_code == 200

@@ -89,7 +89,10 @@ def test_each_written_term_is_read_as_itself():
     pieces = [*"a1 =!<*\"'\\,:.$é\n\0{", "OR", "  "]
     for _ in range(2_000):
         field, value = ("".join(randomness.choices(pieces, k=randomness.randint(1, 4))) for _ in range(2))
-        clauses = [Term(value, field), Bracket((Term(None, field, is_negated=True), Term(value)), needs_all=False)]
+        clauses: list[Term | Bracket] = [
+            Term(value, field),
+            Bracket((Term(None, field, is_negated=True), Term(value)), needs_all=False),
+        ]
         assert search_parsing.parse(search_terms.write(clauses)) == clauses
 
 

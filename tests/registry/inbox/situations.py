@@ -116,8 +116,15 @@ def returned_party(approved, ann, ada, cora, paul, ivy, zoe):
 
 
 def reorganise(approved, ada):
-    change = {"kind": "move", "subject": "payment-service", "target": "checkout"}
-    baker.make(Reorganisation, title="Move Payment Service to Checkout", state="waiting", requested_by=ada, **change)
+    baker.make(
+        Reorganisation,
+        title="Move Payment Service to Checkout",
+        state="waiting",
+        requested_by=ada,
+        kind="move",
+        subject="payment-service",
+        target="checkout",
+    )
 
 
 def revise(approved, ann, cora):

@@ -3,6 +3,7 @@
 import json
 import random
 from itertools import product
+from typing import Any
 
 import pytest
 
@@ -12,7 +13,11 @@ from registry.dead_letters.content.term_matching import TermMatcher
 from registry.dead_letters.decoding import DecodedPayload
 from registry.support.errors import Invalid
 
-CHOICES = {"tenant": ["nordic", "nordost", "baltic", None], "version": [2, 3, 30], "city": ["malmö", "riga"]}
+CHOICES: dict[str, list[Any]] = {
+    "tenant": ["nordic", "nordost", "baltic", None],
+    "version": [2, 3, 30],
+    "city": ["malmö", "riga"],
+}
 ORDERS = [
     {name: value for name, value in zip(CHOICES, values, strict=True) if value} for values in product(*CHOICES.values())
 ]
