@@ -1,10 +1,12 @@
 """Says how a search was understood, on a queue's page and in the dialogs of its actions."""
 
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, replace
 
 from django.db.models import Q
 
 from registry.dead_letters.content import content_search, search_parsing, search_terms
+from registry.dead_letters.content.search_terms import ANY, Term
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetterSource, LetterSearch
 
@@ -14,6 +16,10 @@ class SearchNotes:
     meaning: str
     idle_exclusions: list[str]
     """The exclusions that excluded nothing."""
+    missing_fields: list[str]
+    prefix_search: str
+    """A term that may have been meant as the beginning of a value, with its star."""
+    plain_labels: list[str]
     plain_operators: list[str]
     skips_masked_text: bool
     undecided_count: int
@@ -27,11 +33,35 @@ def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | N
     candidates = selector.select_candidates(source).filter(states)
     for position, term in enumerate(search_terms.list_exclusions(clauses)):
         if content_search.has_excluded_nothing(search, position, candidates):
-            idle_exclusions.append(str(term))
+            idle_exclusions.append(term)
+    terms = list(search_terms.list_terms(clauses))
+    is_done = search.state == LetterSearch.State.DONE and search.finished_count > 0
+    is_fruitless = is_done and not search.matches
+    idle_terms = idle_exclusions + [term for term in terms if is_fruitless and not term.is_negated]
+    seen_fields = [
+        name for position, name in enumerate(search_terms.list_fields(clauses)) if position in search.seen_fields
+    ]
+    missing_fields = []
+    for term in terms:
+        may_be_text = term.may_be_text or Term(f"{term.field}:") in terms
+        if is_done and term.field and term.field not in seen_fields and (term in idle_terms or not may_be_text):
+            missing_fields.append(term.field)
     return SearchNotes(
         meaning=search_terms.join(clauses, needs_all=True).describe(),
-        idle_exclusions=idle_exclusions,
+        idle_exclusions=list(map(str, idle_exclusions)),
+        missing_fields=list(dict.fromkeys(missing_fields)),
+        prefix_search=_suggest_prefix([term for term in idle_terms if term.field in seen_fields]),
+        plain_labels=search_parsing.list_labels_read_as_words(selector.search) if is_fruitless else [],
         plain_operators=search_parsing.list_operators_read_as_words(selector.search),
-        skips_masked_text=bool(source.masked) and any(not term.field for term in search_terms.list_terms(clauses)),
+        skips_masked_text=bool(source.masked) and any(not term.field for term in terms),
         undecided_count=search.unreadable,
     )
+
+
+def _suggest_prefix(terms: list[Term]) -> str:
+    for term in terms:
+        if term.value and not term.is_pattern:
+            # A pattern can't be quoted, so stars also replace what would need quotes.
+            pattern = re.sub(r"[^\w.@-]+", ANY, term.value + ANY)
+            return str(replace(term, value=pattern, is_pattern=True, may_be_text=False))
+    return ""

@@ -197,6 +197,8 @@ def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
     schemas = SourceSchemas(search.source)
     text = cipher.open(search.sealed_text, "search").decode()
     matcher = _build_matcher(search.source, text, search.kind, search.grammar)
+    if isinstance(matcher, TermMatcher):
+        matcher.seen_fields.update(search.seen_fields)
     stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])
     for letter in letters:
         plain_payload = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
@@ -205,6 +207,7 @@ def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
         if isinstance(matcher, TermMatcher):
             is_match, positions = matcher.explain(column_text, payload)
             _record_exclusions(search, letter, positions)
+            search.seen_fields = sorted(matcher.seen_fields)
         else:
             is_match = matcher.examine(column_text, payload)
         if is_match:

@@ -3,6 +3,7 @@
 import re
 from collections import deque
 from dataclasses import replace
+from itertools import groupby
 
 from registry.dead_letters.content import search_terms, search_tokens
 from registry.dead_letters.content.hidden_values import HIDDEN
@@ -38,6 +39,10 @@ def list_operators_read_as_words(text: str) -> list[str]:
     return [word for word in search_terms.OPERATOR_WORDS if word in words]
 
 
+def list_labels_read_as_words(text: str) -> list[str]:
+    return [token.text for token in _read_tokens(text) if search_tokens.is_label(token)]
+
+
 def _read_tokens(text: str) -> list[Token]:
     tokens = [_EDGE, *search_tokens.split(text), _EDGE]
     positions = range(1, len(tokens) - 1)
@@ -50,7 +55,17 @@ def _read_tokens(text: str) -> list[Token]:
             _check_word(*tokens[position - 1 : position + 2])
         elif tokens[position].kind in _JOINTS:
             _check_joint(tokens[:position], tokens[position], tokens[position + 1])
-    return tokens[1:-1]
+    return _join_pairs(tokens[1:-1])
+
+
+def _join_pairs(tokens: list[Token]) -> list[Token]:
+    """Within a sentence, `tenant: nordic` remains two words."""
+    joined_tokens: list[Token] = []
+    for _, group in groupby(tokens, key=lambda token: token.kind in (Kind.WORD, Kind.PHRASE)):
+        run = list(group)
+        pairs = list(filter(None, map(search_tokens.read_pair, run[::2], run[1::2])))
+        joined_tokens += pairs if 2 * len(pairs) == len(run) else run
+    return joined_tokens
 
 
 def _interpret_word(before: Token, word: Token, after: Token) -> Token:

@@ -115,6 +115,10 @@ def list_exclusions(clauses: Clauses) -> list[Term]:
     return list(dict.fromkeys(term for term in list_terms(clauses) if term.is_negated))
 
 
+def list_fields(clauses: Clauses) -> list[str]:
+    return list(dict.fromkeys(term.field for term in list_terms(clauses) if term.field))
+
+
 def write(clauses: Clauses) -> str:
     return " ".join(map(str, clauses))
 

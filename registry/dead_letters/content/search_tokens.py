@@ -102,6 +102,22 @@ def read_word(word: str) -> Term:
     return Term(text)
 
 
+def is_label(token: Token) -> bool:
+    """Whether it is a word like `tenant:`, which may name a field. The name of an exception doesn't."""
+    return token.kind == Kind.WORD and bool(re.fullmatch(f"{_KEY}(?<!Error)(?<!Exception):", token.text))
+
+
+def read_pair(label: Token, value: Token) -> Token | None:
+    """Read `tenant: nordic`. It also finds its two words, because an error may say `redis: nil`."""
+    spelling = value.text.rstrip(",;")
+    if not is_label(label) or spelling.endswith(":") or not re.fullmatch(f"{_VALUE}(?:,{_VALUE})*", spelling):
+        return None
+    assert label.condition and value.condition
+    terms = [_read_value(label.text[:-1], listed) for listed in _LISTED_VALUE.findall(spelling)]
+    words = search_terms.join([label.condition, value.condition], needs_all=True)
+    return Token(Kind.CONDITION, f"{label.text} {value.text}", search_terms.join([*terms, words], needs_all=False))
+
+
 def _read_json(match: re.Match[str]) -> Token:
     if not match["name"]:
         return Token(Kind.PHRASE, match[0], Term(_unquote(match[0]) or match[0]))
@@ -122,6 +138,8 @@ def _read_comparison(head: re.Match[str]) -> Token:
         refuse(text)
     if head["key"] in ("is", "no") or (head["key"] and re.match(r"-\D", values[0])):
         refuse(text, "Write field!=value, or field!=* for a missing field. The state has its own filter.")
+    if head["key"] and re.fullmatch(r"[-+]\d+[mhdw]", values[0]):
+        refuse(text, "Choose an age under “State, age, assignee”. For a field with this value, write field=value.")
     if ":" in spellings[-1] and re.match(f",{_KEY}:", head.string[values.end() :]):
         refuse(text, "Write several values as field=[a, b], or a space before the next field.")
     terms = [_read_value(field, spelling) for spelling in spellings]

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from fnmatch import fnmatchcase
 from functools import cache
 
-from registry.dead_letters.content import first_search_grammar, search_parsing, search_terms
+from registry.dead_letters.content import first_search_grammar, masked_matching, search_parsing, search_terms
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.search_terms import Condition, Term
@@ -25,10 +25,14 @@ class TermMatcher:
         clauses = first_search_grammar.parse(text) if grammar == FIRST_GRAMMAR else search_parsing.parse(text)
         self.condition = search_terms.join(clauses, needs_all=True)
         self.exclusions = search_terms.list_exclusions(clauses)
+        self.field_names = search_terms.list_fields(clauses)
+        self.seen_fields: set[int] = set()
+        """The positions of the field names that an examined message visibly has."""
         self.text_matchers = {}
         for term in search_terms.list_terms(clauses):
             if term.field and mask.covers(term.field):
-                raise Invalid([Problem("search", f"can't use {term.field}, which is masked", "Use another field.")])
+                fix = "Use another field. To find an error's text, put it in double quotes."
+                raise Invalid([Problem("search", f"can't use {term.field}, which is masked", fix)])
             self.text_matchers[term] = ContentMatcher(term.text, mask)
 
     def examine(self, column_text: str, payload: DecodedPayload | None) -> bool | None:
@@ -38,6 +42,9 @@ class TermMatcher:
     def explain(self, column_text: str, payload: DecodedPayload | None) -> tuple[bool | None, list[int]]:
         """Also return the positions of the exclusions that keep the message out, if nothing else does."""
         read_fields = cache(lambda: VisibleFields(payload, self.mask) if payload else None)
+        for position, name in enumerate(self.field_names):
+            if position not in self.seen_fields and _has_field(name, column_text, read_fields()):
+                self.seen_fields.add(position)
 
         @cache
         def answer(term: Term) -> bool | None:
@@ -63,10 +70,16 @@ class TermMatcher:
             return True
         if not paths and _is_in_error(term, column_text):
             return True
-        if not fields.hidden_paths.isdisjoint(paths) or not (paths or fields.is_body_read):
+        if not (paths or fields.is_body_read):
             return None
+        masked_values = [value for path in paths for value in fields.masked_values.get(path, ())]
         if self.grammar == FIRST_GRAMMAR:
-            return False
+            return None if masked_values else False
+        answers = {masked_matching.compare(term, value) for value in masked_values}
+        if True in answers:
+            return True
+        if None in answers:
+            return None
         is_hidden_in_error = not paths and _is_in_error(Term(HIDDEN, term.field), column_text)
         return None if is_hidden_in_error or fields.may_hide(term.field) else False
 
@@ -82,6 +95,12 @@ def _evaluate(condition: Condition, answer: Callable[[Term], bool | None]) -> bo
         elif is_match != condition.needs_all:
             return is_match
     return condition.needs_all if is_known else None
+
+
+def _has_field(name: str, column_text: str, fields: VisibleFields | None) -> bool:
+    if fields and fields.find_paths(name):
+        return True
+    return _is_in_error(Term(search_terms.ANY, name, is_pattern=True), column_text)
 
 
 def _has_value(term: Term, spellings: set[str]) -> bool:

@@ -23,7 +23,8 @@ class VisibleFields:
         self.names: dict[str, str] = {}
         """Each path as the message spells it."""
         self.values: dict[str, list[str]] = {}
-        self.hidden_paths: set[str] = set()
+        self.masked_values: dict[str, set[str]] = {}
+        """The values that have dots in place of all or some of their text."""
         self.closed_paths: set[str] = set()
         """The objects, lists and documents whose fields are unknown, mostly because they are masked as a whole."""
         self._other_spellings: dict[str, list[str]] = {}
@@ -106,7 +107,7 @@ class VisibleFields:
         texts = list(hidden_values.list_scalars(scalar)) or [masking.format_header_value(scalar)]
         texts = [text.encode(errors="surrogatepass").decode(errors="replace") for text in texts]
         if self.mask and HIDDEN in texts[0]:
-            self.hidden_paths.add(path)
+            self.masked_values.setdefault(path, set()).add(texts[0])
             return
         self.values[path].append(texts[0])
         if texts[-1] != texts[0]:

@@ -44,6 +44,8 @@ class LetterSearch(models.Model):
     matches = ArrayField(models.BigIntegerField(), default=list)
     excluded = models.JSONField(default=dict, db_default={})
     """The first messages that each exclusion kept out, by the exclusion's position."""
+    seen_fields = models.JSONField(default=list, db_default=[])
+    """The positions of the search's field names that at least one message visibly has."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("source", "digest"), name="search_once_per_text"),)

@@ -55,3 +55,29 @@ def test_a_stored_redrive_and_its_search_keep_their_grammar(queue):
     assert earlier.matches == [queue.source.letters.earliest("pk").pk]
     assert [entry[b"body"] for entry in queue.work()] == [b'{"total": "1,5"}']
     assert read_count(queue.open(search=search)) == 1
+
+
+def test_a_search_that_misses_says_why(queue):
+    queue.fail({"body": '{"tenant": "nordic"}', "error": "TimeoutError: no answer from db:5432"}, {"body": "{}"})
+    advice = {
+        "error.type:NotFound": "No searched message shows a field named error.type",
+        "tenant=nordic OR tenat=baltic": "No searched message shows a field named tenat",
+        "error:TimeoutError": "The whole value has to match. To match its beginning, add a star: error=TimeoutError*",
+        "-error:TimeoutError": "add a star: error!=TimeoutError*",
+        "answer tenant: nordic": "leave out the space after the colon",
+    }
+    for search, sentence in advice.items():
+        assert sentence in text(queue.open(search=search)), search
+    for search in ("error=TimeoutError*", "error!=TimeoutError*", "db:5432", "tenant: nordic"):
+        page = queue.open(search=search)
+        assert read_count(page) == 1 and "No searched" not in text(page) and "a star" not in text(page), search
+    assert "No searched" not in text(queue.open(search="elsewhere tenant=nordic"))
+
+
+def test_the_visible_part_of_an_error_decides(queue):
+    queue.configure(masked=["city"])
+    queue.fail({"body": '{"city": "Malmo"}', "error": "ValidationError: bad address Malmo"})
+    for search in ("error:ValidationError*", "-error:Timeout*"):
+        assert read_count(queue.open(search=search)) == 1
+    right, wrong = (text(queue.open(search=f"error:Val*{city}")).replace(city, "") for city in ("Malmo", "Paris"))
+    assert right == wrong and "1 more might match" in right

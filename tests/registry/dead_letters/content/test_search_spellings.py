@@ -2,12 +2,13 @@
 
 import json
 import random
+import re
 from itertools import product
 from typing import Any
 
 import pytest
 
-from registry.dead_letters.content import search_parsing, search_terms
+from registry.dead_letters.content import masked_matching, search_parsing, search_terms
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.term_matching import TermMatcher
 from registry.dead_letters.decoding import DecodedPayload
@@ -49,6 +50,8 @@ def generate_term(randomness):
             ("*", set(texts)),
         ]
     )
+    if randomness.random() < 0.15:
+        return f"({field}: {quoted[0]})", {key for key in texts if texts[key] == values[0]}
     if choose([True, False]):
         return field + choose(["=", " = ", "==", ":", "= "]) + spelling, keys
     return field + choose(["!=", " != ", "≠", " !="]) + spelling, ALL - keys
@@ -88,6 +91,7 @@ def test_each_spelling_finds_what_was_meant(depth):
         *("version:>2", "version:2..3", "a=1 b=2 OR c=3", "a=1 OR b=2 AND c=3", "(a=1", "a=1)", "()", "a=1 or", "NOT"),
         *("[tenant=nordic]", "items[0].sku!=a", "ten*!=nordic", "tenant!= version=3", "tenant!=“nordic", "no*dic", "*"),
         *("tenant!=nordic AND baltic", "- nordic", "no:tenant", "is:open", "tenant:-nordic", "id!=urn:a,urn:b"),
+        *("age:-24h", "age:+7d", "!lastSeen:-30m", "tenant=nordic timestamp:-2w"),
         *("404 NOT FOUND", "-1042", "a=1 and not found", "•••••", "except tenant=nordic", "tenant not = nordic"),
         *("(" * 400 + "a" + ")" * 400, "--tenant=nordic", "tenant!='nordic", "tenant!=`nordic`", "a=1 xor b=2", '""'),
     ],
@@ -140,3 +144,31 @@ def test_what_is_below_a_masked_field_is_unknown_whatever_it_is(wrap, customer):
     for answer, searches in answers.items():
         for search in searches:
             assert examine(search, body, ["customer"]) is answer, search
+
+
+@pytest.mark.parametrize(
+    "search", ["tenant: nordic version: 3", "Tenant: nordic, version: 3", "version=3 tenant: nordi*"]
+)
+def test_a_space_may_follow_the_colon(search):
+    assert find(search) == {key for key in ALL if ORDERS[key].get("tenant") == "nordic" and ORDERS[key]["version"] == 3}
+
+
+@pytest.mark.parametrize("error", ["TimeoutError: no answer", "KeyError: 'sku'", "redis: nil", "city: is too long"])
+def test_a_pasted_error_with_a_colon_finds_its_message(error):
+    matcher, payload = TermMatcher(error, Mask([])), DecodedPayload(b'{"redis": 1, "city": "is"}', (), None)
+    assert [matcher.examine(text, payload) for text in (error, ERROR)] == [True, False]
+
+
+def list_texts(letters, max_length):
+    return ["".join(text) for length in range(max_length + 1) for text in product(letters, repeat=length)]
+
+
+@pytest.mark.parametrize("layout", ["{}", "ab{}", "{}ab", "a{}a", "{}b{}", "a{}b{}"])
+def test_a_partly_masked_value_decides_exactly_if_all_hidden_texts_agree(layout):
+    values = {layout.format(*hidden) for hidden in product([*list_texts("ab", 4), "c"], repeat=2)}
+    for pattern in list_texts("ab*", 4):
+        expression = re.compile(pattern.replace("*", ".*"))
+        answers = {bool(expression.fullmatch(value)) for value in values}
+        term = search_terms.Term(pattern.upper(), "error", is_pattern="*" in pattern)
+        answer = masked_matching.compare(term, layout.replace("{}", "•••••"))
+        assert answer is (answers.pop() if len(answers) == 1 else None), pattern
