@@ -50,19 +50,26 @@ class InviteeForm(forms.Form):
                 self.fields["is_external"] = forms.BooleanField(label="External", required=False, initial=True)
         else:
             del self.fields["action"]
-        self._offer_new_teams()
+        self._announce_new_teams()
 
     @property
     def chosen_action(self) -> str:
         return str(self.cleaned_data.get("action", CREATE))
+
+    @property
+    def new_team_names(self) -> str:
+        return ", ".join(self.new_teams.values())
+
+    @property
+    def has_unannounced_teams(self) -> bool:
+        """A name may be misspelt, so no team is added before the page has said so."""
+        return self.new_team_names not in ("", self.data.get(self.add_prefix("announced_teams")))
 
     def clean(self) -> None:
         if self.chosen_action == SKIP:
             return
         if "" in self.new_teams or Team.objects.filter(slug__in=self.new_teams).exists():
             self.add_error("teams", "A new team can't have this name. Choose a team from the list.")
-        elif self.new_teams and not self.cleaned_data["adds_teams"]:
-            self.add_error("teams", f"Not in the catalog: {', '.join(self.new_teams.values())}. Correct it, or add it.")
         if self.cleaned_data["is_lead"] and not self._list_team_names():
             self.add_error("teams", "Name the team that they lead.")
 
@@ -78,13 +85,12 @@ class InviteeForm(forms.Form):
         names = [text] if text.lower() in self.team_slugs else re.split("[,;]", text)
         return [name.strip() for name in names if name.strip()]
 
-    def _offer_new_teams(self) -> None:
+    def _announce_new_teams(self) -> None:
         for name in self._list_team_names():
             if name.lower() not in self.team_slugs:
                 self.new_teams[derive_slug(name)] = name
         if self.new_teams:
-            label = f"Add to the catalog: {', '.join(self.new_teams.values())}"
-            self.fields["adds_teams"] = forms.BooleanField(label=label, required=False)
+            self["teams"].help_text = f"Will be added as new: {self.new_team_names}."
 
 
 class InvitationForm(AccessForm):

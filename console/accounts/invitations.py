@@ -35,7 +35,10 @@ def invite(request: PageRequest) -> HttpResponse:
         if not rows:
             messages.info(request, "No one was invited.")
             return redirect("people")
-        if _invite_all(rows, parse_access(form.cleaned_data), by):
+        if any(row.has_unannounced_teams for row in rows):
+            names = dict.fromkeys(name for row in rows for name in row.new_teams.values())
+            messages.info(request, f"These new teams will be added when you send: {', '.join(names)}.")
+        elif _invite_all(rows, parse_access(form.cleaned_data), by):
             recipients = rows[0].email if len(rows) == 1 else f"each of the {len(rows)} people"
             messages.success(request, describe_invitation(recipients))
             return redirect("people")

@@ -15,6 +15,11 @@ from console.requests import PageRequest
 from registry.services.accounts import links, passwords
 from registry.support.errors import Conflict, NotAllowed
 
+NOT_SET_UP = (
+    "Invited, but haven't set a password yet? Then you get no reset link. Use the link in the e-mail "
+    "“Set up your account”, or ask an administrator to invite you again."
+)
+
 
 def forgot(request: PageRequest) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
@@ -22,12 +27,14 @@ def forgot(request: PageRequest) -> HttpResponse:
             raise Conflict("This registry can't send links yet.", "Ask the operator to set PUBLIC_URL.")
         passwords.request_reset(cleaned["email"])
         messages.success(request, "If an account with a password has this address, a link is on its way.")
+        messages.info(request, NOT_SET_UP)
         return redirect("sign-in")
 
     context = {
         "title": "Reset your password",
         "lead": "You get a link by e-mail that works for one hour.",
         "button": "Send link",
+        "note": NOT_SET_UP,
         "links": [Link("Back to sign-in", reverse("sign-in"))],
     }
     return form_pages.handle(request, "registration/step.html", EmailForm, submit, lambda: context)

@@ -30,7 +30,7 @@ RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
 HOW_TO_JOIN = (
     "You have to set up your account before you can open the link below. To do that, follow the link in the e-mail "
     "“Integration registry: Set up your account”. If you can't find that e-mail, or its link has expired, ask "
-    "{administrators} to invite you again."
+    "{administrators} to invite you again. “Forgot your password?” doesn't work until your account is set up."
 )
 
 

@@ -141,7 +141,7 @@ def test_colleagues_are_invited_in_one_form(context, live_server, ada, cora, cat
     )
     page.get_by_role("button", name="Continue").click()
     page.get_by_label("Reactivate and invite").check()
-    page.get_by_label("Add to the catalog: Lab").check()
+    expect(page.get_by_text("Will be added as new: Lab")).to_be_visible()
     picture(page, "invitations")
     assert list_page_problems(page) == []
     page.get_by_role("button", name="Send invitations").click()

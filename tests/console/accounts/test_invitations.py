@@ -4,6 +4,7 @@ from datetime import timedelta
 
 import pytest
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
 from registry.models import Delegation, Person, Team
@@ -25,7 +26,7 @@ def describe(email):
 
 def test_each_person_gets_their_own_teams_and_one_mail(ada, catalog):
     pasted = "Novak, Nina <Nina@example.com>; nina@EXAMPLE.com; ada@example.org\nTom Tan\ttom@example.com\tPayments"
-    nina = {"teams": "checkout, Data lab", "is_lead": "on", "adds_teams": "on"}
+    nina = {"teams": "checkout, Data lab", "is_lead": "on", "announced_teams": "Data lab"}
 
     page = invite(sign_in(ada), pasted, nina, {"role": "approvers"}, roles="architects")
 
@@ -43,14 +44,13 @@ def test_each_person_gets_their_own_teams_and_one_mail(ada, catalog):
         ({"name": "a\u202eb"}, "name"),
         ({"name": ""}, "name"),
         ({"role": "kings"}, "role"),
-        ({"teams": "Paymnets"}, "teams"),
-        ({"teams": "?", "adds_teams": "on"}, "teams"),
+        ({"teams": "?"}, "teams"),
         ({"teams": "a\x00"}, "teams"),
         ({"is_lead": "on"}, "teams"),
     ],
 )
 def test_one_wrong_row_invites_nobody(ada, changes, field):
-    page = invite(sign_in(ada), "nina@example.com tom@example.com", {"teams": "Lab", "adds_teams": "on"}, changes)
+    page = invite(sign_in(ada), "nina@example.com tom@example.com", {"teams": "Lab", "announced_teams": "Lab"}, changes)
 
     assert [list(row.errors) for row in page.context["form"].rows] == [[], [field]]
     assert (page.status_code, list_person_events(), Team.objects.count()) == (400, [], 0)
@@ -107,3 +107,25 @@ def test_a_deactivated_person_comes_back_with_nothing_of_their_old_access(ada, a
 def test_an_active_person_is_not_invited_back(ada, ann):
     with pytest.raises(Conflict, match="is active again"):
         invitations.invite_back(ann, Access(), by=ada)
+
+
+def test_a_new_team_is_announced_and_then_added(ada):
+    client = sign_in(ada)
+
+    page = invite(client, "nina@example.com", {"teams": "Shop"})
+
+    assert (page.status_code, Team.objects.count(), list_person_events()) == (200, 0, [])
+    assert "Will be added as new: Shop." in text(page)
+    client.post(PAGE, form(page))
+    invite(client, "Tom Tan,tom@example.com,Lab")
+    assert [describe(f"{name}@example.com")[3] for name in ("nina", "tom")] == [["shop"], ["lab"]]
+    assert "tick Platform team" in text(client.get("/teams/", follow=True))
+
+
+def test_an_invited_person_is_told_what_to_do_instead_of_a_reset(ada):
+    invite(sign_in(ada), "nina@example.com")
+    client, url = Client(), reverse("password-forgot")
+
+    for page in (client.get(url), client.post(url, {"email": "nina@example.com"}, follow=True)):
+        assert "“Set up your account”" in text(page) and "invite you again" in text(page)
+    assert [mail.subject for mail in deliver_mails()] == ["Integration registry: Set up your account"]
