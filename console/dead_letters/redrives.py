@@ -11,7 +11,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.dead_letters import redrive_progress
+from console.dead_letters import redrive_progress, redrive_summary
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import describe_error, get_status
 from console.forms.form_pages import FormData
@@ -149,6 +149,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "seconds": shorten(jobs.select_approvers(job), MAX_NAMES, "approvers") if awaits_approval else [],
         "show": show,
         "filter_label": labels.get(show, ""),
+        "summary": redrive_summary.build(job, may_read=may_read) if awaits_approval and not show else None,
         "has_edited": awaits_approval and edited.exists(),
         "page": page,
         "rows": [(item, *redrive_progress.describe_item(item)) for item in page.rows],

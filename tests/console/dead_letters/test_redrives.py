@@ -504,3 +504,21 @@ def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
     RedriveJob.objects.update(state="finished", ended_at=now)
     for address in (reverse("redrive", args=[job.pk]), reverse("redrives"), reverse("source", args=[source.pk])):
         assert "Finished: 1 failed again and 1 refused" in text(sign_in(ops_on_call).get(address))
+
+
+@pytest.mark.slow
+def test_the_selection_is_shown_above_the_approval(
+    critical: DeadLetterSource, ops_on_call: Person, zoe: Person, mallory: Person
+) -> None:
+    DeadLetterSource.objects.update(masked=["city"])
+    for error_class in ("NoStock", "NoStock", "NoAddress"):
+        letters.create_letter(critical, error_class=error_class, body=b'{"order": "SO-77", "city": "Malmo"}')
+    letters.create_letter(critical, error_class="Unselected", state="parked")
+    client, url = sign_in(ops_on_call), build_plan_url(critical)
+    client.post(url, form(open_plan(client, url), "retry") | {"act": "send", "reason": "Back"})
+    address = reverse("redrive", args=[select_messages(RedriveJob.objects.get()).pk])
+    above, button, _ = text(sign_in(zoe).get(address)).partition("Approve and send")
+    assert button and "2 messages: NoStock" in above and "1 message: NoAddress" in above
+    assert "SO-77" in above and "Malmo" not in above and "Unselected" not in above
+    outsider_page = text(sign_in(mallory).get(address))
+    assert "2 messages: NoStock" in outsider_page and "SO-77" not in outsider_page

@@ -1,0 +1,40 @@
+"""What a redrive has selected, for the person who is asked to approve it."""
+
+from dataclasses import dataclass
+
+from registry.dead_letters.content.excerpts import load_excerpts
+from registry.models import RedriveItem, RedriveJob
+from registry.support.shortening import shorten
+
+SAMPLE_SIZE = 500
+MAX_ERRORS = 5
+
+
+@dataclass(frozen=True, slots=True)
+class SelectedError:
+    title: str
+    count: int
+    example: RedriveItem | None
+    excerpt: str
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    errors: list[SelectedError]
+    sample_size: int
+
+
+def build(job: RedriveJob, *, may_read: bool) -> Summary:
+    """Causes and counts are visible with the redrive. Examples need the right to read messages."""
+    waiting = RedriveItem.objects.filter(job=job, state=RedriveItem.State.WAITING).order_by("position")
+    sample = waiting.select_related("letter__group").defer("letter__facts")[:SAMPLE_SIZE]
+    items_by_cause: dict[int, list[RedriveItem]] = {}
+    for item in sample:
+        items_by_cause.setdefault(item.letter.group_id, []).append(item)
+    causes = shorten(sorted(items_by_cause.values(), key=len, reverse=True), MAX_ERRORS, "errors")
+    excerpts = load_excerpts(job.source, [items[0].letter for items in causes]) if may_read else {}
+    errors = []
+    for items in causes:
+        letter, example = items[0].letter, items[0] if may_read else None
+        errors.append(SelectedError(letter.group.title, len(items), example, excerpts.get(letter.pk, "")))
+    return Summary(errors, len(sample))
