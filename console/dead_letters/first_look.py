@@ -12,6 +12,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
+from console.dead_letters import mask_warnings
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
 from console.error_pages import get_status, list_problems
@@ -108,6 +109,8 @@ def _handle_queue(request: PageRequest, key: int, *, takes_over: bool) -> HttpRe
         except (Invalid, Conflict) as error:
             add_form_errors(form, error)
         else:
+            if not permissions.may_read_messages(by, source.pk) and source.masked:
+                messages.warning(request, mask_warnings.describe_unchecked(source, [], by))
             return _show_messages(source, by, takes_over=takes_over)
     may_take_over = permissions.may_manage_catalog(by) or by.memberships.filter(is_lead=True).exists()
     context |= {
@@ -150,6 +153,9 @@ def look(request: PageRequest, source: int) -> HttpResponse:
         else:
             origins = sorted({glimpse.failure.origin for glimpse in glimpses})
             context |= {"has_looked": True, "glimpses": glimpses, "origins": origins}
+            context["mask_warning"] = mask_warnings.describe_names(
+                first_look.list_unmatched_masks(glimpses), "these messages"
+            )
     return render(request, "console/dead_letters/sources/look.html", context, status=status)
 
 

@@ -12,7 +12,15 @@ from django.views.decorators.http import require_safe
 
 from console.charts import small_charts
 from console.current_user import get_user
-from console.dead_letters import letter_filters, queue_cards, queue_errors, queue_matches, queue_rows, statuses
+from console.dead_letters import (
+    letter_filters,
+    mask_warnings,
+    queue_cards,
+    queue_errors,
+    queue_matches,
+    queue_rows,
+    statuses,
+)
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import MAX_COUNT, find_clauses, get_readable_source
 from console.error_pages import get_status, list_problems
@@ -70,6 +78,7 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     context |= {
         "may_read": may_read,
         "may_keep": may_keep,
+        "mask_warning": mask_warnings.describe_unmatched(source, by) if may_keep or source.team_id else "",
         "lacks_destination": may_keep and source.integration_id is None and not source.destinations.exists(),
         "may_redrive": permissions.may_redrive(by),
         "refused": list_problems(refusal) if refusal else [],

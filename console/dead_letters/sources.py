@@ -11,6 +11,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.dead_letters import mask_warnings
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.dead_letters.retry_dialog import get_dialog_url
 from console.error_pages import describe_error, get_status
@@ -24,11 +25,10 @@ from registry.access import permissions
 from registry.dead_letters import designs, guarantees
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.collection import reading_modes
-from registry.dead_letters.content import contents, mask_check, searchable_check
+from registry.dead_letters.content import contents, searchable_check
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
-from registry.design.quantities.plurals import join_words
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.dead_letters.letters import select_undecided
 from registry.support.errors import Conflict, DomainError, Invalid
@@ -129,7 +129,9 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
                 letter_source.refresh_from_db(fields=["masked", "searchable"])
                 for warning in _describe_searchable_problems(letter_source, by):
                     messages.warning(request, warning)
-                if warning := _describe_mask_problem(letter_source, old_masks, by):
+                if warning := mask_warnings.describe_unchecked(letter_source, old_masks, by):
+                    messages.warning(request, warning)
+                if get_dialog_url(request) and (warning := mask_warnings.describe_unmatched(letter_source, by)):
                     messages.warning(request, warning)
                 return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
@@ -139,6 +141,7 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
     context = head | {
         "source": letter_source,
         "form": form,
+        "mask_warning": mask_warnings.describe_unmatched(letter_source, by),
         "ways": _list_mode_options(letter_source, typed),
         "mode_seen": typed["mode_seen"] or letter_source.mode,
         "agreed_label": CONSENT_LABEL,
@@ -169,22 +172,6 @@ def _save(source: DeadLetterSource, form: EditSourceForm, typed: FormData, by: P
     return f"The settings of {updated.place} are saved. Reading mode: {updated.get_mode_display().lower()}."
 
 
-def _describe_mask_problem(source: DeadLetterSource, old_masks: list[str], by: Person) -> str:
-    """Name the masks that may be misspelt, or say why new ones can't be checked. Empty if neither applies."""
-    if not source.masked:
-        return ""
-    if not permissions.may_read_messages(by, source.pk):
-        return _describe_unchecked(source, old_masks, "you can't read the messages. Ask a lead of the team to open one")
-    samples = list(contents.decode_latest(source, SourceSchemas(source)).values())
-    if not samples:
-        return _describe_unchecked(source, old_masks, "there is no message to read")
-    unmatched = mask_check.list_unmatched(source.masked, samples)
-    if not unmatched:
-        return ""
-    names = join_words(f"“{name}”" for name in unmatched)
-    return f"Not found in the latest messages: {names}. A misspelt mask hides nothing."
-
-
 def _describe_searchable_problems(source: DeadLetterSource, by: Person) -> Iterator[str]:
     if not source.searchable or not permissions.may_read_messages(by, source.pk):
         return
@@ -194,12 +181,6 @@ def _describe_searchable_problems(source: DeadLetterSource, by: Person) -> Itera
     for name, paths in searchable_check.propose_paths(source, samples).items():
         proposal = " or ".join(f"“{path}”" for path in paths[:MAX_PATHS]) or "the field's full path"
         yield f"The searchable field “{name}” was not found in the latest messages. Write {proposal}."
-
-
-def _describe_unchecked(source: DeadLetterSource, old_masks: list[str], reason: str) -> str:
-    if set(source.masked) <= set(old_masks):
-        return ""
-    return f"The spelling of the new masks wasn't checked, because {reason}."
 
 
 def _list_mode_options(source: DeadLetterSource, typed: FormData) -> list[ModeOption]:

@@ -12,7 +12,7 @@ from registry.dead_letters import design_sync, sources
 from registry.dead_letters.collection import collecting, schema_fetching
 from registry.dead_letters.collection.reading_modes import list_modes
 from registry.dead_letters.connecting import connections
-from registry.dead_letters.content import conventions
+from registry.dead_letters.content import conventions, mask_check
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -33,6 +33,7 @@ class Glimpse:
     content: MaskedPayload
     failure: Failure
     earlier_deliveries: int | None
+    unmatched_masks: list[str]
 
 
 def add_source(
@@ -100,6 +101,11 @@ def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
     return [_mask(source, message, schemas) for message in messages]
 
 
+def list_unmatched_masks(glimpses: list[Glimpse]) -> list[str]:
+    names = glimpses[0].unmatched_masks if glimpses else []
+    return [name for name in names if all(name in glimpse.unmatched_masks for glimpse in glimpses)]
+
+
 @transaction.atomic
 def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
     source = sources.lock_source(source)
@@ -113,7 +119,6 @@ def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
 
 
 def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> Glimpse:
-    content = conventions.mask_with_failure(
-        source, schemas.decode(PlainPayload(message.body, message.headers, message.key))
-    )
-    return Glimpse(content, content.failure, message.delivered)
+    payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
+    content = conventions.mask_with_failure(source, payload)
+    return Glimpse(content, content.failure, message.delivered, mask_check.list_unmatched(source.masked, [payload]))

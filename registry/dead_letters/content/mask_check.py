@@ -1,24 +1,61 @@
 """Finds masks that name nothing in a source's latest messages. A misspelt one would leave its value visible."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
 from typing import Any
 
-from registry.dead_letters.content import conventions, masking
+from registry.dead_letters.content import conventions, masking, payloads
 from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
+from registry.models import DeadLetterSource, Payload
+from registry.support.sealing import SourceCipher
 
+SAMPLE_SIZE = 50
+MAX_BYTES = 1_000_000
 Path = tuple[str, ...]
 
 
-def list_unmatched(names: Sequence[str], samples: Sequence[DecodedPayload]) -> list[str]:
+def check_latest(source: DeadLetterSource) -> list[str] | None:
+    """Return the unmatched masks, or None without a message to read. Only for people who may read the messages."""
+    if not source.masked:
+        return []
+    samples = _decode_latest(source)
+    first = next(samples, None)
+    return list_unmatched(source.masked, chain([first], samples)) if first else None
+
+
+def list_unmatched(names: Sequence[str], samples: Iterable[DecodedPayload]) -> list[str]:
     """Return the names that are neither a field nor a header of any of these messages."""
     field_names = Mask(names).field_names
-    headers: set[str] = set()
-    paths: set[Path] = set()
+    unmatched = list(names)
     for sample in samples:
-        headers.update(name for name, _ in sample.headers)
-        paths.update(path for path in _iter_message_paths(sample) if path[-1].lower() in field_names)
-    return [name for name in names if not _matches(Mask([name]), headers, paths)]
+        headers = {name for name, _ in sample.headers}
+        paths = {path for path in _iter_message_paths(sample) if path[-1].lower() in field_names}
+        unmatched = [name for name in unmatched if not _matches(Mask([name]), headers, paths)]
+        if not unmatched:
+            break
+    return unmatched
+
+
+def _decode_latest(source: DeadLetterSource) -> Iterator[DecodedPayload]:
+    """One at a time and within a limit, because the queue's page waits for it. Mostly the first is enough."""
+    keys, stored_size = [], 0
+    for key, size in source.letters.filter(payload__isnull=False).values_list("pk", "size")[:SAMPLE_SIZE]:
+        if stored_size <= MAX_BYTES:
+            keys.append(key)
+            stored_size += size
+    if not keys or payloads.find_decryption_problem(source):
+        return
+    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
+    decoded_size = 0
+    for stored_payload in Payload.objects.filter(pk__in=keys):
+        if payload := payloads.try_decrypt(stored_payload, cipher):
+            sample = schemas.decode(payload)
+            decoded_size += len(sample.body)
+            yield sample
+        if decoded_size > MAX_BYTES:
+            return
 
 
 def _matches(mask: Mask, headers: set[str], paths: set[Path]) -> bool:

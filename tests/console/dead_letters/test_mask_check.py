@@ -95,3 +95,14 @@ def test_an_administrator_learns_nothing_about_the_fields_of_messages(source, ad
     page = save_masks(sign_in(ada), source, "email", "emial")
     assert "wasn't checked, because you can't read the messages" in page
     assert WARNING not in page
+
+
+@pytest.mark.parametrize("page_name", ["source", "source-settings"])
+def test_a_mask_from_before_the_first_message_is_checked_later(source, cora, ada, page_name):
+    browser, url = sign_in(cora), reverse(page_name, args=[source.pk])
+    save_masks(browser, source, "customer.emial", "phone")
+    assert WARNING not in text(browser.get(url))
+    letters.create_letter(source, body=b'{"phone": "12345"}')
+    letters.create_letter(source, **MESSAGES["JSON"])
+    assert f"{WARNING}: “customer.emial”." in text(browser.get(url))
+    assert WARNING not in text(sign_in(ada).get(url))

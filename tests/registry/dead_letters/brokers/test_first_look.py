@@ -67,10 +67,14 @@ def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, brok
     orders = [json.dumps({"order": number, "email": "pat@example.com"}).encode() for number in range(12)]
     world.put(place, *((order, (), None, "") for order in orders))
     team = Team.objects.get(slug="payments")
-    source = first_look.add_source(team, broker, place=place.name, place_kind=place.kind, masked=["email"], by=paul)
+    source = first_look.add_source(
+        team, broker, place=place.name, place_kind=place.kind, masked=["email", "emial"], by=paul
+    )
     with pytest.raises(NotAllowed):
         first_look.look(source, by=mallory)
-    bodies = [glimpse.content.body for glimpse in first_look.look(source, by=paul)]
+    glimpses = first_look.look(source, by=paul)
+    assert first_look.list_unmatched_masks(glimpses) == ["emial"]
+    bodies = [glimpse.content.body for glimpse in glimpses]
     assert [json.loads(body)["order"] for body in bodies] == list(range(10)) and "pat@" not in "".join(bodies)
     with connections.open(broker, place.name, place.kind) as client:
         wait_until(lambda: client.measure_depth().messages == 12)
