@@ -49,6 +49,15 @@ def list_windows(schedule: str, deadline: str, now: datetime) -> list[Window]:
     return list(windows[max(passed_count - MAX_LISTED, 0) : passed_count + 1])
 
 
+def is_due_next_day(schedule: str, deadline: str, today: date) -> bool:
+    """Whether the first file from today on has its deadline on a later day, in the deadline's time zone."""
+    scheduled_at = next(_iter_first_times(schedule, deadline, today), None)
+    if scheduled_at is None:
+        return False
+    _, zone = split_deadline(deadline)
+    return _find_deadline(scheduled_at, deadline).astimezone(zone).date() > scheduled_at.astimezone(zone).date()
+
+
 @lru_cache(maxsize=4_096)
 def _list_windows_around(schedule: str, deadline: str, today: date, days_back: int) -> tuple[Window, ...]:
     opening_times: dict[datetime, datetime] = {}

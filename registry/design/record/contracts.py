@@ -278,7 +278,7 @@ class Definition(Part):
     location: Line | None = optional_field("sftp://files.example.com/settlement/in", protocol="file")
     """Files: the folder or bucket that contains the files."""
     written_by: Side | None = optional_field("consumer", protocol="file")
-    """Files: the side that creates them. For an upload, that is the consumer."""
+    """Files: the side that creates the files. For an upload, that is the consumer."""
     first_load: Line | None = optional_field("One year of history", protocol="file")
     """Files: what is sent once, at the start."""
     bad_file: Line | None = optional_field("It is moved to /rejected", protocol="file")

@@ -9,7 +9,7 @@ from django.utils import timezone
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from registry.design.definitions import files, graphql, layouts, properties, routing, schedules, sources
+from registry.design.definitions import due_times, files, graphql, layouts, properties, routing, schedules, sources
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition
 from registry.document.pictures import message_picture
@@ -119,6 +119,11 @@ def schedule_words(text: str) -> str:
 def next_times(text: str) -> list[datetime]:
     """Return the next three times of a schedule in UTC."""
     return schedules.read(text).list_times_after(timezone.now())
+
+
+@register.filter
+def is_due_next_day(schedule: str | None, deadline: str) -> bool:
+    return due_times.is_due_next_day(schedule or "", deadline, timezone.now().date())
 
 
 @register.filter

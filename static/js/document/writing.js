@@ -131,7 +131,7 @@ export const writing = {
   writeHelp(value) {
     const { help = "", takesAnswer, choices } = controls.describe(value);
     if (!takesAnswer || choices || value.dataset.text) return help;
-    return `${help}\nNo value? Type none, not known, or the other party decides.`.trim();
+    return `${help}\nNo value? Type “none”, “not known” or “the other party decides”.`.trim();
   },
 
   followOutcome(edit, { remarks, focus, opens, refusal }) {

@@ -108,6 +108,17 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
     assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
 
 
+@pytest.mark.parametrize(
+    ("schedule", "is_overnight"),
+    [("daily at 23:00 UTC", True), ("daily at 02:00 UTC", False), ("every morning", False), (None, False)],
+)
+def test_only_an_overnight_deadline_is_explained(
+    browser: Client, write: Any, schedule: str | None, is_overnight: bool
+) -> None:
+    write({"protocol": "file", "definition": {"schedule": schedule, "deadline": "04:00 UTC"}})
+    assert ("The file is due on the day after" in read(browser)) == is_overnight
+
+
 DOUBLING = {f"d{n}": {"anyOf": [{"$ref": f"#/$defs/d{n + 1}"}] * 2} for n in range(40)}
 SCHEMAS = {
     "deep": ('{"properties":' * 50 + "{}" + "}" * 50, "[" * 5_000),

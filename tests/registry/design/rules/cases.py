@@ -2317,7 +2317,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schedule-unread",
                 "contracts[payments-api].definition.schedule",
                 "No times can be calculated from this text.",
-                "Write it like daily at 02:30 Europe/Amsterdam.",
+                "Write it like “daily at 02:30 Europe/Amsterdam”.",
             ),
         ],
     ),
