@@ -143,7 +143,7 @@ def wait_for_observations(page: Page) -> None:
     """Wait until the demo's Prometheus has counted enough calls."""
     for _ in range(90):
         page.goto("/problems/?source=differences")
-        if page.get_by_text("Load above the expected").count():
+        if page.get_by_text("More load than expected").count():
             return
         page.wait_for_timeout(5_000)
     raise SystemExit("The demo observes nothing. Its page Problems says why.")

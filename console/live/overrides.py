@@ -263,7 +263,9 @@ def _handle_emergency(
 
     def build_page() -> dict[str, Any]:
         plan = load_plan(integration, build_override_step(environment))
-        duration = "" if plan.objection else f"{describe_override_end(plan)}. Then the approved settings apply again."
+        duration = ""
+        if not plan.objection:
+            duration = f"Duration: {describe_override_end(plan)}. Then the approved settings apply again."
         return {
             "title": f"{words.action} in {environment.name}",
             "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),

@@ -100,7 +100,8 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
-        effect = f"Lets calls through again. {reading.rejected:,} of {reading.failed:,} failed calls were never sent."
+        blocked = f"{reading.rejected:,} of {reading.failed:,} failed calls were blocked before sending."
+        effect = f"Lets calls through again. {blocked}"
         yield offer("Close the breaker", "close-breaker", effect)
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
         yield offer("Open the breaker", "open-breaker", "Holds it open, so every call fails at once.")

@@ -117,10 +117,12 @@ def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[
     """`entries` are observations with `has_other_traffic`."""
     for entry in entries:
         slug = entry.integration.slug
-        text = f"Designed: {entry.designed}. Observed: {entry.observed.rstrip('.')}. {entry.evidence}"
+        text = f"Designed: {entry.designed}. Observed: {entry.observed.rstrip('.')}."
+        if entry.evidence:
+            text += f" Evidence: {entry.evidence.rstrip('.')}."
         action: dict[str, Any] = {"action": "Show"}
         if entry.state == Observation.State.SILENT and entry.has_other_traffic:
-            text += ". The integration has other calls."
+            text += " The integration has other calls."
         elif may_edit and entry.fix:
             action = {
                 "action": "Propose a fix",

@@ -86,7 +86,8 @@ def _describe_attempts(contract: Contract, environment: str) -> str:
     """A refusal with 429 and a failed connection don't count, because the provider has done nothing."""
     by_sdks, by_files = defaultdict(list), defaultdict(list)
     common = contract.policy.for_environment(environment)
-    for name, operation, own_policy in _iter_writes(contract, environment):
+    writes = list(_iter_writes(contract, environment))
+    for name, operation, own_policy in writes:
         retry = common.for_operation(own_policy).retry
         call = repeats.build_call(contract, operation, own_policy)
         if not retry.max_retries or not repeats.retries_doubtful_failures(contract, retry):
@@ -95,7 +96,10 @@ def _describe_attempts(contract: Contract, environment: str) -> str:
             by_sdks[retry.max_retries + 1].append(name)
         elif repeats.is_repeated_by_files(call, is_reads_only=repeats.lists_only_reads(contract)):
             by_files[retry.max_retries + 1].append(name)
-    sentences = [f"The SDKs send {join_words(names)} up to {count} times." for count, names in sorted(by_sdks.items())]
+    sentences = []
+    for count, names in sorted(by_sdks.items()):
+        subject = "each write" if len(names) == len(writes) else join_words(names)
+        sentences.append(f"The SDKs send {subject} up to {count} times.")
     if not sentences:
         sentences.append("The SDKs send each write once.")
     for count, names in sorted(by_files.items()):

@@ -153,7 +153,7 @@ def compare_promises(contract: Contract, sla: ServiceLevels, summary: Summary) -
     if expected is not None and usual_load > LOAD_TOLERANCE * expected:
         fix = {f"{locate_contract(contract)}.expected_requests_per_minute": round_up(usual_load, MAX_PER_MINUTE)}
         observed = f"{format_rough(usual_load)} a minute"
-        yield Difference("load", "Load above the expected", f"{expected:,} a minute", observed, fix)
+        yield Difference("load", "More load than expected", f"{expected:,} a minute", observed, fix)
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
     if p99 and sla.latency_p99_ms and summary.estimate_share_slower(sla.latency_p99_ms).low > 0.01:
         yield Difference("latency", "Latency level missed", f"p99 {format_ms(sla.latency_p99_ms)}", format_p99(p99))
@@ -217,7 +217,7 @@ def compare_topic(
             fix = {f"{pointer}.consumer_groups": [*remaining, *added]}
             observed = ", ".join(sorted(actual.consumer_groups)) or "none"
             yield Difference(
-                "consumer_groups", "Other consumer groups", ", ".join(topic.consumer_groups), observed, fix
+                "consumer_groups", "Consumer groups differ", ", ".join(topic.consumer_groups), observed, fix
             )
     if topic.dead_letter and dead_letter.exists is False:
         yield Difference("dead_letter", "Dead-letter queue missing on the broker", topic.dead_letter, "doesn't exist")

@@ -189,7 +189,7 @@ class Outage:
 
     def _describe_cause(self, caller: Caller) -> str:
         if self.is_broken and self.is_recovering:
-            return f"The latest calls succeeded. The earlier problem was: {caller.cause}"
+            return f"The latest calls succeeded. Why earlier calls failed: {caller.cause}"
         newest = next(iter(caller.minutes), None)
         is_only_rejecting = newest and newest.rejected and not newest.calls and caller.reading.open_breakers
         if is_only_rejecting and caller.reading.cause != "rejected" and not caller.is_forced_open:

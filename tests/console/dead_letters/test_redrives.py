@@ -151,7 +151,7 @@ def test_invalid_plan_form_keeps_input_and_shows_field_errors(source: DeadLetter
 def test_estimated_time_follows_the_rate(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source)
     slow = open_plan(sign_in(ops_on_call), build_plan_url(source), rate_per_minute="1")
-    assert slow.context["plan"].expected_seconds == 120 and "About 2 minutes" in text(slow)
+    assert slow.context["plan"].expected_seconds == 120 and "takes about 2 minutes" in text(slow)
 
 
 def test_do_not_retry_override_needs_a_reason_and_new_plan(source: DeadLetterSource, ops_on_call: Person) -> None:

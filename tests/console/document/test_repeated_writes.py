@@ -91,7 +91,7 @@ def count_received(provider):
 def count_stated(page, write, is_listed):
     for calls, count in re.findall(r"The SDKs send ([^.]+) up to (\d+) times", page):
         unlisted = " ".join(re.findall(r"any (?:unlisted )?(\w+ or \w+)", calls))
-        if write in calls if is_listed else write.split()[0] in unlisted:
+        if calls == "each write" or (write in calls if is_listed else write.split()[0] in unlisted):
             return int(count)
     return 1
 

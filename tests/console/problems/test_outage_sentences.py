@@ -118,7 +118,9 @@ def test_only_instances_that_differ_are_named(fleet):
 
 
 def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
-    assert "60 of 80 failed calls were never sent" in fleet.run(1, errors=(5, 5, 5, 5), rejected=15, breaker="open")
+    assert "60 of 80 failed calls were blocked before sending" in fleet.run(
+        1, errors=(5, 5, 5, 5), rejected=15, breaker="open"
+    )
     fleet.act("Close the breaker", reason="Most calls work")
     assert get_settings()["circuit_breaker"]["forced"] == "closed"
 
@@ -129,7 +131,7 @@ def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
         2, calls=0, rejected=20, breaker="open"
     )
     fleet.run(2, answer_ms=9_000)
-    assert "The latest calls succeeded. The earlier problem was: Calls hit" in fleet.run(1, calls=1)
+    assert "The latest calls succeeded. Why earlier calls failed: Calls hit" in fleet.run(1, calls=1)
 
 
 def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet, approved, catalog):

@@ -152,7 +152,7 @@ class CallComparison:
             doubt = "An SDK reports calls of this integration, but the telemetry has none."
         if self.environment.is_production and not doubt:
             called_at = traffic.called_at if traffic else None
-            last_call = f"The last calls were on {called_at:%d %B %Y}" if called_at else "No call was ever observed"
+            last_call = f"The last calls were on {called_at:%d %B %Y}" if called_at else "No calls so far"
             yield build_entry(
                 State.SILENT, "calls", title=f"No calls for {self.silent_for}", designed="in use", observed=last_call
             )

@@ -85,7 +85,7 @@ def test_differences_show_both_values_and_are_announced_once(cora):
             ("Error level missed", "at most 1 % errors, 99 % available", "2 % of calls failed"),
             ("Latency level missed", "p99 1 s", "p99 2.5 to 5 s"),
             ("Load near the limit", "600 a minute", "up to 500 a minute from one instance"),
-            ("Load above the expected", "120 a minute", "500 a minute"),
+            ("More load than expected", "120 a minute", "500 a minute"),
             (
                 "Timeout below the measured p99",
                 "attempt timeout 2 s, read timeout 2 s",
@@ -95,7 +95,7 @@ def test_differences_show_both_values_and_are_announced_once(cora):
         comparing.compare(at=timezone.now() + timedelta(days=8))
         assert list_entries("different", "title") == []
     [notice] = Notice.objects.filter(person=cora, kind="observation.started")
-    assert "Load above the expected (payments-api). Designed: 120 a minute. Observed: 500 a minute." in notice.text
+    assert "More load than expected (payments-api). Designed: 120 a minute. Observed: 500 a minute." in notice.text
 
 
 @pytest.mark.slow

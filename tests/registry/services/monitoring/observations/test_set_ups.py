@@ -141,7 +141,7 @@ def query_rules(prometheus):
 
 def test_a_contract_that_the_mesh_would_have_seen_is_silent(observe, approved):
     observe("unused", url=f"http://{PROVIDER}{SHOP_HOST}")
-    assert list_entries("silent", "observed") == ["No call was ever observed"] and may_retire(approved)
+    assert list_entries("silent", "observed") == ["No calls so far"] and may_retire(approved)
 
 
 @pytest.mark.parametrize(
