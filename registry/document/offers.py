@@ -1,4 +1,4 @@
-"""*Insert the usual…*: what a block shows before the click, and the edit that inserts exactly that."""
+"""*Insert the usual values…*: what a block shows before the click, and the edit that inserts exactly that."""
 
 import zlib
 from dataclasses import dataclass

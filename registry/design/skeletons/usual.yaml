@@ -1,4 +1,4 @@
-# What "Insert the usual…" offers, by the pattern of its block. In a table, each entry is a row. Otherwise the entries are merged.
+# What "Insert the usual values…" offers, by the pattern of its block. In a table, each entry is a row. Otherwise the entries are merged.
 # An entry is offered if the record has all features of `needs`, and none of `unless`: see usual.py. {name} stands for the integration's name in metrics.
 # Only the author knows the tools, the channels and the provider's limits, so none is named here.
 

@@ -1,4 +1,4 @@
-"""*Insert the usual…* shows values that fit the record, and inserts exactly those as an ordinary edit."""
+"""*Insert the usual values…* shows values that fit the record, and inserts exactly those as an ordinary edit."""
 
 import itertools
 import re

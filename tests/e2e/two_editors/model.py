@@ -67,7 +67,7 @@ class Deletion:
 
 @dataclass(eq=False)
 class Insertion:
-    """*Insert the usual…* among the test environments, with the cells that it showed."""
+    """*Insert the usual values…* among the test environments, with the cells that it showed."""
 
     person: str
     rows: list[list[str]]
