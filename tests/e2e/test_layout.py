@@ -1,5 +1,7 @@
 """The document's layout, measured in the browser on the demo's records."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -36,7 +38,7 @@ def test_the_first_edit_moves_nothing_and_the_live_value_stands_beside_it(visit,
     author.write(RETRIES, "1")
     author.finish()
     remark = page.locator(f'.block-margin .is-live[data-about="{RETRIES}"]')
-    expect(remark).to_contain_text("Production: 2")
+    expect(remark).to_contain_text(re.compile("is currently 2 in .*Production"))
     expect(value).to_contain_class("has-remark")
     assert remark.bounding_box()["y"] == pytest.approx(value.bounding_box()["y"], abs=2)
     after = page.evaluate(LOCATE_VALUES)
