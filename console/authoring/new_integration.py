@@ -65,7 +65,7 @@ class NewIntegrationForm(forms.Form):
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
-        "Its lead signs the design. Optional if you are the only user.",
+        "The team lead signs the design. If you are the only user, you need no team.",
         list="teams",
         placeholder="If the system is new",
     )

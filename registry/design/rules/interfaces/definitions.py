@@ -167,7 +167,11 @@ def check_file_name_fixed(scope: Scope[Definition]) -> RuleResults:
     """
     pattern = scope.part.file_pattern
     if pattern is not None and not files.read(pattern).varies:
-        yield "file_pattern", f"{pattern} is the same for every file.", "Put {date} or a number into it."
+        yield (
+            "file_pattern",
+            f"{pattern} has no placeholder, so every file has the same name.",
+            "Add a placeholder such as {date} or {sequence}.",
+        )
 
 
 @rule("file-pattern-invalid", Severity.ERROR, "Invalid file name pattern", on=Definition)

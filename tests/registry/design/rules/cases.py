@@ -1105,8 +1105,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-name-fixed",
                 "contracts[payments-api].definition.file_pattern",
-                "settlement.csv is the same for every file.",
-                "Put {date} or a number into it.",
+                "settlement.csv has no placeholder, so every file has the same name.",
+                "Add a placeholder such as {date} or {sequence}.",
             )
         ],
     ),
