@@ -209,17 +209,17 @@ class Reading:
         if not self.is_known:
             return self.reason
         if self.is_refused:
-            return "It answers with 401, 403 or 429. Check the credential and the quota."
+            return "The service returned 401, 403 or 429. Check the credential and the quota."
         if name := self.find_timeout(timeouts_ms):
             return describe_timeouts([Timeout(timeouts_ms[name], name)])
         if self.wait_ms >= LONG_WAIT_MS:
             return f"Calls end without an answer after about {format_rough_ms(self.wait_ms)}."
         if self.cause == "error" and self.status:
-            return f"It answers with status {self.status}."
+            return f"The service returned status {self.status}."
         sentences = {
             "cut_off": "Calls hit the caller's timeout.",
-            "unanswered": "It can't be reached.",
-            "error": "It answers with errors, or can't be reached.",
+            "unanswered": "The service couldn't be reached.",
+            "error": "The service returned errors, or couldn't be reached.",
         }
         if self.cause in sentences:
             return sentences[self.cause]

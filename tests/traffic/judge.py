@@ -18,9 +18,9 @@ from tests.traffic.shop import FAILING_PROVIDERS
 
 FIGURE = re.compile(r"(([\d.]+)( %)? of ([\d,]+) calls failed) in Production from (\S+) to (\S+) UTC")
 CAUSES = {
-    "failing": ("It answers with status 500.", "It answers with status UNIMPLEMENTED."),
+    "failing": ("The service returned status 500.", "The service returned status UNIMPLEMENTED."),
     "hanging": ("Calls hit the read timeout of 500 ms.",) * 2,
-    "gone": ("It can't be reached.", "Its calls have stopped, while calls of the same consumer fail"),
+    "gone": ("The service couldn't be reached.", "Its calls have stopped, while calls of the same consumer fail"),
 }
 """For HTTP and for gRPC."""
 

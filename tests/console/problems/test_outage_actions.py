@@ -159,7 +159,9 @@ def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
 def test_telemetry_adds_the_status_that_an_sdk_does_not_report(service, oncall):
     service.run(2, good=100, bad=100)
     observe(Calls(failure_share=0.5))
-    assert "It answers with status 500. Order Service : 50 of the latest 100" in text(sign_in(oncall).get(OVERVIEW))
+    assert "The service returned status 500. Order Service : 50 of the latest 100" in text(
+        sign_in(oncall).get(OVERVIEW)
+    )
 
 
 def test_calls_to_the_registry_need_no_design(approved, settings):

@@ -188,7 +188,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     page = sign_in(oncall).get("/problems/")
     assert [row.title for row in page.context["urgent_rows"]] == [f"IntegrationConsumerLag: {approved.name}"]
     assert page.context["rows"] == []
-    assert "It answers with status 500. Order Service : 40 % of 500 calls failed" in text(page)
+    assert "The service returned status 500. Order Service : 40 % of 500 calls failed" in text(page)
     assert "Call team Payments" in text(page)
     assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Write to them", [])], (
         "no SDK would follow an override"
