@@ -182,3 +182,10 @@ def test_external_people_get_no_rows_from_servers(approved, production):
         "settings",
         "service_level",
     }
+
+
+def test_a_failed_check_breaks_its_promise(signed, provider, production, ada):
+    provider.default_reply = Reply(500)
+    synthetic_checks.start(signed.integration, production, CONTRACT, path="/health", by=ada)
+    synthetic_runs.run_due()
+    assert find_gaps(production)["synthetic_check"] == "fails"

@@ -48,3 +48,11 @@ def test_the_refusals_of_an_older_sdk_are_not_known(report, oncall, client):
     report(100, None)
     assert "refusals not known" in text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
     assert "refused_total{" not in client.get("/metrics").text
+
+
+def test_refused_calls_do_not_pass_the_check_of_errors(report, approved, production):
+    report(100, 2)
+    report(200, 101)
+    checks = release_checks.check_release(approved, approved.in_force, production)
+    [check] = [check for check in checks if check.name == "observed_errors"]
+    assert check.state == "not_checked" and check.text.endswith("They don't count as errors.")

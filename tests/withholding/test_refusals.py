@@ -19,7 +19,9 @@ from registry.services.authoring import (
 from registry.services.authoring.description_updates import Selection
 from registry.services.catalog import custom_fields
 from registry.services.monitoring import synthetic_checks
+from registry.services.monitoring.alerting import connections
 from registry.services.monitoring.observations import name_rules, servers
+from registry.services.monitoring.server_access import Access
 from registry.services.notifications import webhooks
 from registry.services.review import approvals
 from registry.services.set_up import organisation
@@ -144,3 +146,10 @@ def test_a_telemetry_server_refuses_it(catalog, file_host, ada):
 def test_a_synthetic_check_refuses_it(approved, catalog, ada):
     with refuses("path"):
         synthetic_checks.start(approved, catalog.environments["staging"], "payments-api", path=f"/{NAME}", by=ada)
+
+
+def test_an_alertmanager_refuses_the_text(catalog, ada):
+    with refuses("tenant"):
+        connections.connect(
+            catalog.environments["production"], Access("https://alerts.example.com", tenant=NAME), by=ada
+        )

@@ -191,7 +191,7 @@ def _retire(
         details["is_alone"] = True
     _set_state(integration, Integration.State.RETIRED, details, by=by)
     review_dates.update_due_date(integration)
-    schedules.refuse_after_retirement(integration)
+    schedules.end_after_retirement(integration)
     integration_notices.notify_state_changed(integration, "retired", reason, by=by, requester=requester)
     checked_versions.end_outages(integration)
 

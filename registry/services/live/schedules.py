@@ -87,7 +87,7 @@ def release_due(*, at: datetime | None = None) -> int:
     return sum(_release_if_waiting(scheduled, now) for scheduled in due)
 
 
-def refuse_after_retirement(integration: Integration) -> None:
+def end_after_retirement(integration: Integration) -> None:
     """The caller holds the lock on the integration. Its rollouts are rolled back at their next check."""
     for ending in plan_retirement(load_state(integration)):
         if isinstance(ending.work, ScheduledRelease):

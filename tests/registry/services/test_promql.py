@@ -77,3 +77,10 @@ def test_metrics_with_dots_in_their_names_are_not_passed_over_in_silence(catalog
         reading.read_due(server.pk)
     server.refresh_from_db()
     assert name in server.sources[0]["problem"]
+
+
+def test_a_failing_server_is_not_mistaken_for_one_without_the_path(catalog):
+    with run_canned_server(answer_with()) as (url, _):  # It does not implement GET.
+        client = promql.Client(telemetry.connect(url), time.time())
+        with pytest.raises(promql.ServerError, match="answers with status 501"):
+            client.fetch("/api/v1/rules")

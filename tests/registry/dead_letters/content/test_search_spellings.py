@@ -92,6 +92,7 @@ def test_each_spelling_finds_what_was_meant(depth):
         *("[tenant=nordic]", "items[0].sku!=a", "ten*!=nordic", "tenant!= version=3", "tenant!=“nordic", "no*dic", "*"),
         *("tenant!=nordic AND baltic", "- nordic", "no:tenant", "is:open", "tenant:-nordic", "id!=urn:a,urn:b"),
         *("age:-24h", "age:+7d", "!lastSeen:-30m", "tenant=nordic timestamp:-2w"),
+        *('{"": 1}', "has:*", "has:ci*"),
         *("404 NOT FOUND", "-1042", "a=1 and not found", "•••••", "except tenant=nordic", "tenant not = nordic"),
         *("(" * 400 + "a" + ")" * 400, "--tenant=nordic", "tenant!='nordic", "tenant!=`nordic`", "a=1 xor b=2", '""'),
     ],

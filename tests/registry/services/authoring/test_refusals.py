@@ -161,3 +161,12 @@ def test_the_views_of_an_auditor_stay_private(db):
     with pytest.raises(NotAllowed, match="Auditors can read everything"):
         lists.save(page="integrations", name="Mine", query="", is_shared=True, by=auditor)
     assert not SavedView.objects.get().is_shared
+
+
+def test_only_an_architect_starts_a_copy(approved, zoe):
+    consumer, provider = starting.Side("consumer"), starting.Side("provider", "A new system")
+    original = approved.in_force.record
+    with pytest.raises(NotAllowed, match="Only architects can create integrations"):
+        starting.start_copy(
+            original, name="", slug="", overview={}, address="", consumer=consumer, provider=provider, by=zoe
+        )

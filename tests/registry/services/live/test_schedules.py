@@ -241,3 +241,14 @@ def test_a_first_version_waits_for_its_promotion_to_production(review, catalog, 
 def test_a_promotion_does_not_serve_what_the_previous_environment_lacks(approved, second, place, ada, zoe):
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
     assert releases.promote(approved, later, by=zoe).revision.version == "1.0"
+
+
+def test_a_schedule_that_outlived_a_retirement_is_refused(approved, second, place, ann, zoe):
+    """Earlier releases left it waiting."""
+    scheduled = schedules.schedule(second, place["production"], due_at=timezone.now() + SOON, by=zoe)
+    with pytest.MonkeyPatch.context() as patches:
+        patches.setattr(schedules, "end_after_retirement", lambda _: None)
+        lifecycle.retire(approved, by=ann, reason="Replaced")
+    assert schedules.release_due(at=scheduled.due_at) == 0
+    scheduled.refresh_from_db()
+    assert scheduled.state == "refused" and "is retired" in scheduled.outcome_note

@@ -12,7 +12,7 @@ from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
 from registry.services.live import pact_status, release_checks
 from registry.services.live.standing_results import load_version_standing
-from registry.services.monitoring import pact_broker
+from registry.services.monitoring import pact_broker, scenario_results
 from tests import background, landscape
 from tests.console.browsing import sign_in, text
 
@@ -149,3 +149,16 @@ def test_records_without_a_broker_are_not_read(approved: Integration, monkeypatc
     requests = stub_broker(monkeypatch, 200, '{"matrix": []}')
     assert background.read_pact_brokers() == 0
     assert requests == []
+
+
+def test_an_unreadable_broker_stops_a_release_that_requires_results(approved, catalog, monkeypatch, empty_cache):
+    results = [
+        scenario_results.Reported(scenario.title, "passed") for scenario in approved.in_force.record.testing.scenarios
+    ]
+    results.append(scenario_results.Reported(TITLE, "passed"))
+    scenario_results.report(approved, to_version(approved.in_force), results, by=catalog.systems["order-service"])
+    stub_broker(monkeypatch, 503, "")
+    background.read_pact_brokers()
+    plan = release_checks.plan_publishing(approved, approved.in_force, catalog.environments["production"])
+    [check] = [check for check in release_checks.check_plan(plan, requires_results=True) if check.name == "tests"]
+    assert (check.state, check.fix) == ("failed", "Try again once the broker can be read.")
