@@ -42,9 +42,9 @@ def project(tmp_path):
     return tmp_path
 
 
-def run_pytest(project, *arguments):
-    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-pxdist.plugin"]
-    return run_inner_pytest(project, "-q", "-rp", *plugins, *arguments, NO_SKIPS="1")
+def run_pytest(project, *arguments, passed_tests=""):
+    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-ptests.support.passed_tests", "-pxdist.plugin"]
+    return run_inner_pytest(project, "-q", "-rp", *plugins, *arguments, NO_SKIPS="1", PASSED_TESTS=str(passed_tests))
 
 
 @pytest.mark.parametrize(
@@ -89,6 +89,13 @@ def test_quick_test_that_needs_a_program_fails(project):
     run = run_pytest(project, "test_sample.py")
     assert "1 failed, 2 passed" in run.stdout
     assert "A quick test can't use sh" in run.stdout
+
+
+def test_second_run_only_leaves_out_what_passed_in_the_first(project):
+    passed_tests = project / "passed.txt"
+    assert "1 passed" in run_pytest(project, "-n2", passed_tests=passed_tests).stdout
+    assert "4 passed, 1 deselected" in run_pytest(project, "--all", passed_tests=passed_tests).stdout
+    assert "3 passed" in run_pytest(project, "test_sample.py", passed_tests=passed_tests).stdout
 
 
 def test_connection_to_a_host_that_is_not_listed_fails():

@@ -29,7 +29,7 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
         yield from compare_choice("Overview", field, before, after, path=f"overview.{field}")
     yield from compare_duration(LEVELS, "may be down for", old.sla.rto, new.sla.rto, path="sla.rto", if_longer="worse")
     yield from compare_duration(
-        LEVELS, "acceptable data loss", old.sla.rpo, new.sla.rpo, path="sla.rpo", if_longer="worse"
+        LEVELS, "data may be lost of", old.sla.rpo, new.sla.rpo, path="sla.rpo", if_longer="worse"
     )
     levels = old.sla.latency_p99_ms, new.sla.latency_p99_ms
     yield from compare_quantity(

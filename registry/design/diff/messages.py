@@ -205,7 +205,7 @@ def _assess_consistency(old: Consistency, new: Consistency) -> Iterator[Conseque
             if old.model and new.model
             else consequence
         )
-    what = "acceptable lag"
+    what = "both sides may differ for"
     path = "consistency.max_lag_seconds"
     lags = old.max_lag_seconds, new.max_lag_seconds
     yield from compare_quantity(

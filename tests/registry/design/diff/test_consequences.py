@@ -146,14 +146,14 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"consistency.max_lag_seconds": 30},
-        ["better: Consistency: acceptable lag 1 min → 30 s (−50 %)"],
+        ["better: Consistency: both sides may differ for 1 min → 30 s (−50 %)"],
     ),
     (
         {"overview.criticality": "high", "sla.rto": "PT1H", "sla.rpo": "PT5M", "sla.availability_percent": "99.9"},
         [
             "neutral: Overview: criticality Critical → High",
             "worse: Service levels: may be down for 15 min → 1 h (× 4)",
-            "worse: Service levels: acceptable data loss 0 s → 5 min",
+            "worse: Service levels: data may be lost of 0 s → 5 min",
             "worse: Service levels: unavailable at most, in 30 days 21 min 36 s → 43 min 12 s (× 2)",
         ],
     ),
