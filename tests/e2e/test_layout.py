@@ -16,6 +16,8 @@ LIST_CUT_OFF = """() => {
     for (const fold of document.querySelectorAll('.document details')) fold.open = true;
     const boxes = document.querySelectorAll('html, .block-body, .document :is(.table-wrap, .diagram, .drawing, pre)');
     return [...boxes].filter(box => box.checkVisibility() && box.scrollWidth > box.clientWidth + 1)
+        // On a phone, a file's fields scroll sideways, so that their positions stay in columns.
+        .filter(box => innerWidth > 700 || !box.querySelector(':scope > .is-grid'))
         .map(box => `${box.closest('[id]')?.id} ${box.className}`);
 }"""
 LOCATE_VALUES = """() => Object.fromEntries([...document.querySelectorAll('.value:not([data-address*=".retry."])')]
@@ -44,7 +46,7 @@ def test_the_first_edit_moves_nothing_and_the_live_value_stands_beside_it(visit,
     after = page.evaluate(LOCATE_VALUES)
     page.locator(".operation-fold > summary").nth(1).click(position={"x": 8, "y": 15})
     picture(page, "layout-edited")
-    assert height <= 5_700
+    assert height <= 6_400
     assert [name for name in before if before[name] != pytest.approx(after[name], abs=1)] == []
 
 

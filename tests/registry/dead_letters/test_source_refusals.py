@@ -84,7 +84,10 @@ def test_an_invalid_source_is_refused(source, paul, fields, problem):
     ("fields", "problem"),
     [
         ({"topic": "orders.dlq"}, "topic: is the dead-letter queue itself"),
-        ({"topic": "refunds", "origin": "returns", "topic_kind": "data"}, "topic_kind: differs from what refunds has"),
+        (
+            {"topic": "refunds", "origin": "returns", "topic_kind": "data"},
+            "topic_kind: differs from the kind that refunds has",
+        ),
         ({"topic": "returns", "origin": "refunds"}, "origin: has a destination already"),
     ],
 )
