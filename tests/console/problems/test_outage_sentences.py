@@ -139,7 +139,7 @@ def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet,
     fleet.now += timedelta(minutes=6)
     assert "No failure is reported. Unmeasured calls can fail unnoticed" in fleet.run(1, calls=0, breaker="half_open")
     for url in ("/", "/integrations/", f"/integrations/{SLUG}/"):
-        assert not re.search("Breaker open|Service fail", text(fleet.browser.get(url)))
+        assert not re.search("Breaker open|breaker is open|Service fail", text(fleet.browser.get(url)))
     checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])
     assert [check.name for check in checks if check.state == "failed"] == ["circuit_breakers"]
 
