@@ -9,7 +9,7 @@ from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, load_document
 from tests.e2e.writing import Author, paste
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 draft, visit = editor_page.draft, editor_page.visit
 FIND_LETTER = """(value, word) => {
     value.scrollIntoView({ block: "center", behavior: "instant" });

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from registry.models import Comment, Person, Revision
 from registry.services.review import threads
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 EDITOR = "/integrations/delivery-slots/design/"
 
 

@@ -19,7 +19,7 @@ from tests.e2e.editor_page import draft as draft
 from tests.e2e.editor_page import visit as visit
 from tests.e2e.writing import Author, use_link
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 
 
 def find_field(page: Page, name: str) -> Locator:

@@ -13,7 +13,7 @@ from registry.services.live import instances
 from registry.services.live.instances import Breaker, IntegrationReport
 from registry.services.monitoring import sampling
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 OVERVIEW = "/integrations/orders-to-payments/"
 
 

@@ -18,7 +18,7 @@ from tests.e2e.writing import Author
 from tests.programs import find_program
 from tests.server.supervised import Registry
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 PASSWORD = "correct horse battery"
 ADDRESS = "/integrations/web-shop-to-stripe"
 

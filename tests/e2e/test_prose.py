@@ -7,7 +7,7 @@ from tests.e2e import editor_page
 from tests.e2e.editor_page import load_document
 from tests.e2e.writing import Author, paste, use_link
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 draft, visit = editor_page.draft, editor_page.visit
 COPY_PICTURE = """() => navigator.clipboard.write([new ClipboardItem({
     'image/png': new Promise(resolve => document.createElement('canvas').toBlob(resolve))})])"""

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from registry.models import Comment, Review
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 REVIEW = "/integrations/payment-status-live/review/"
 
 

@@ -34,6 +34,7 @@ def answer(person, slug="hub"):
     return text(sign_in(person).get(f"/systems/{slug}/")).partition("Can it be switched off? ")[2]
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seed", range(6))
 def test_the_overviews_agree_with_the_traffic(company, ann, seed):
     rng, contracts, browser = random.Random(seed), [], sign_in(ann)

@@ -50,7 +50,7 @@ from registry.services.live import board, instances
 from registry.services.monitoring import sampling
 from tests.letters import count_imbalance
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("servers")
 
 STORIES = files.load_stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]

@@ -120,6 +120,7 @@ def list_notices(person: Person) -> list[str]:
     return list(notices.values_list("kind", flat=True))
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 8))])
 def test_seeded_edits_on_both_sides_lose_nothing(ann, bea, sign, seed):
     random = Random(seed)

@@ -21,6 +21,8 @@ from tests.console.document.blocks import (
 )
 from tests.registry.formats.importers import corpus
 
+pytestmark = pytest.mark.long("sweeps")
+
 DERIVATIONS = {
     "overview.type": "the kind, or the file's format",
     "contracts.*.protocol": "the kind, or the file's format",

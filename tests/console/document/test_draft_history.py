@@ -55,6 +55,7 @@ def iter_items(node):
         yield from iter_items(child)
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_undo_and_redo_pass_through_every_state_that_the_draft_had(mine, ann, seed):

@@ -12,6 +12,8 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text, store
 from tests.record_fields import build_full_document, list_cases
 
+pytestmark = pytest.mark.long("sweeps")
+
 NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts.0.idempotent_by_nature"}
 """A hash follows from its file, a custom field's name from its definition, and the last from *Safe to repeat*."""
 
@@ -33,7 +35,6 @@ def read_stored(address):
     return content
 
 
-@pytest.mark.long("sweeps")
 @pytest.mark.slow
 @pytest.mark.parametrize("section", SECTIONS)
 def test_each_field_can_be_changed_and_is_shown(section, draft, ann):

@@ -175,6 +175,7 @@ def test_only_an_architect_writes(draft, ann, cora, action):
     assert load_revision().etag == draft.etag
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.slow
 @pytest.mark.parametrize("odd", ["\x00", "9" * 5_000, "<script>", "²", "a\nb", ",", "curl '", "{"], ids=range(8))
 def test_odd_text_never_breaks_a_block(draft, ann, odd):

@@ -63,6 +63,7 @@ def test_rows_only_speak_of_what_the_record_states(protocol, stated):
     assert ("500" in offered) == (protocol != "grpc" and bool(stated - {"tokens"}))
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", [template.name for template in TEMPLATES])
 def test_inserting_everything_leaves_only_blanks_to_fill(catalog, ann, kind):

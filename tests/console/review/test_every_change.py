@@ -17,7 +17,7 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.long("sweeps")]
 
 
 def remove_folded(page):

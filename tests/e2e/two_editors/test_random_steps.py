@@ -20,16 +20,14 @@ from tests.e2e.conftest import WatchedContext, give_session
 from tests.e2e.two_editors.model import Deletion, Input, Insertion, Model, Paragraph, build_document, read_values
 from tests.e2e.two_editors.person import EYES, SUGGESTED, Person
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 STEP_COUNT = 20
 SEEDS_PER_TEST = 5
 LONG_SEEDS = range(SEEDS_PER_TEST, int(os.environ.get("SEEDS", "50")), SEEDS_PER_TEST)
 BAD_LINE = Path(__file__).with_name("bad_line.js").read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize(
-    "first_seed", [0, *(pytest.param(seed, marks=pytest.mark.long("editing")) for seed in LONG_SEEDS)]
-)
+@pytest.mark.parametrize("first_seed", [0, *LONG_SEEDS])
 def test_nothing_is_lost_or_misplaced(first_seed, browser, live_server, transactional_db):
     pages = {}
     with ExitStack() as stack:

@@ -26,7 +26,7 @@ from tests.registry.dead_letters.brokers.topics import create_topics
 from tests.registry.dead_letters.brokers.worlds import wait_until
 from tests.registry.dead_letters.redrives import redriving
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 SEED, COUNT = 30, 24
 TEXT = "café 注文 \U0001f600"

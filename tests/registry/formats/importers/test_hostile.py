@@ -15,7 +15,7 @@ from registry.formats.importers.reading.source import read_source
 from .broken_values import HOSTILE, list_paths, replace_at
 from .corpus import read_sample
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("sweeps")
 
 NAMES = [importer.name for importer in IMPORTERS]
 

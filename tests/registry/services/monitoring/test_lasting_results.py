@@ -44,6 +44,7 @@ def let_days_pass(days):
     scenario_results.prune()
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seed", range(3))
 def test_a_result_lasts_as_long_as_what_it_tested(pipeline, seed):
     """The judge is a list that a person would keep by hand."""

@@ -63,6 +63,7 @@ def test_a_name_that_two_systems_have_is_left_out():
     assert "Several systems are called Shop." in str(check_import(record).left_out)
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("slug", ["every field", *load_demo()])
 def test_the_word_export_imports_with_no_wrong_value(slug):
     record = load_demo().get(slug, FULL)
