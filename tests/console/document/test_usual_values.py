@@ -119,7 +119,7 @@ def test_values_that_were_not_shown_are_refused(client):
 def test_an_edit_elsewhere_redraws_the_offer(client, ann):
     page = parse(client.get(DESIGN).content)
     remarks = {block["data-block"]: block["data-remarks"] for block in page.select("[data-remarks]")}
-    assert "that states retries, or a circuit breaker" in read_text(find_offer(client, ERRORS))
+    assert "once the record states retries, or a circuit breaker" in read_text(find_offer(client, ERRORS))
     window = OpenBlock(ann, BREAKER)
     typed = {"place": window.root.find_nearest(f"{BREAKER}.failure_percent").id, "text": "40"}
     blocks = window.post([{"texts": [typed]}], remarks=remarks).json()["blocks"]

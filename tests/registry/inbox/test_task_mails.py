@@ -26,7 +26,7 @@ from tests.change_sets import steps
 from tests.console.browsing import sign_in
 from tests.registry.inbox import situations
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.quick
 
 
 @pytest.fixture
@@ -88,6 +88,7 @@ def check_mails(kind, people, mails):
     return awaited_people
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", TaskKind)
 def test_each_kind_of_task_is_mailed_once_also_to_people_who_come_later(kind, olga, request):
     arrange(kind, request)
@@ -135,12 +136,14 @@ def test_a_redrive_is_decided_from_its_mail_and_its_requester_hears_it(button, d
     assert "I have read the log." in answer
 
 
+@pytest.mark.slow
 def test_whoever_asked_for_a_retirement_hears_of_it(olga, approved, zoe):
     situations.retire(approved, olga)
     lifecycle.agree_to_retire(approved, by=zoe)
     assert "Zoe Zimmer retired" in receive_mails()["olga"]
 
 
+@pytest.mark.slow
 def test_a_deputy_is_asked_for_what_already_waits(olga, request, cora, mia):
     arrange("sign", request)
     assert "mia" not in receive_mails()
@@ -149,6 +152,7 @@ def test_a_deputy_is_asked_for_what_already_waits(olga, request, cora, mia):
     assert "Your role: Consumer team lead" in receive_mails()["mia"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["approve_redrive", "review_override", "retire", "reorganise"])
 def test_a_mail_is_dropped_if_its_reader_loses_the_right_while_it_waits(kind, olga, request, zoe):
     arrange(kind, request)
@@ -158,6 +162,7 @@ def test_a_mail_is_dropped_if_its_reader_loses_the_right_while_it_waits(kind, ol
     assert "zoe" not in receive_mails()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [{"wants_mail": False}, {"is_external": True}, {"is_active": False}], ids=str)
 def test_no_mail_goes_to_someone_who_declined_mail_or_may_not_see_the_task(change, olga, request, zoe):
     stand_in = add_stand_in(olga)
@@ -178,6 +183,7 @@ def test_an_upgrade_mails_only_what_comes_after_it(olga, request):
     assert receive_mails()["zoe"].startswith("To approve: Retire")
 
 
+@pytest.mark.slow
 def test_owners_who_are_on_call_hear_of_an_outage_once(olga, request, cora):
     cora.groups.set(olga.groups.all())
     receive_mails()
@@ -186,6 +192,7 @@ def test_owners_who_are_on_call_hear_of_an_outage_once(olga, request, cora):
     assert [len(list_links(mails[username])) for username in ("cora", "olga")] == [1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("minutes", "is_mailed_again"), [(50, False), (70, True)])
 def test_a_queue_that_fills_again_is_only_new_after_an_hour(minutes, is_mailed_again, olga, request, monkeypatch):
     arrange("dead_letters", request)
@@ -198,18 +205,21 @@ def test_a_queue_that_fills_again_is_only_new_after_an_hour(minutes, is_mailed_a
     assert ("olga" in receive_mails()) == is_mailed_again
 
 
+@pytest.mark.slow
 def test_tasks_beyond_the_limit_are_counted(olga, request):
     for _ in range(23):
         arrange("set_destination", request)
     assert "3 more tasks in your inbox" in receive_mails()["paul"]
 
 
+@pytest.mark.slow
 def test_a_question_does_not_wait_for_the_news(olga, request, ann):
     Person.objects.filter(pk=ann.pk).update(news_mail="never")
     arrange("reply", request)
     assert "Why a new URL?" in receive_mails()["ann"]
 
 
+@pytest.mark.slow
 def test_runs_without_time_still_reach_everyone_in_turn(olga, request, monkeypatch):
     arrange("review_override", request)
     monkeypatch.setattr(announcing, "BUDGET_S", 0)
