@@ -490,7 +490,7 @@ def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, ops_on_call:
     for _ in range(70):
         letters.create_letter(source)
     page = open_plan(sign_in(ops_on_call), build_plan_url(source), rate_per_minute="1")
-    assert "About 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
+    assert "takes about 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
 
 
 @pytest.mark.slow
