@@ -101,7 +101,7 @@ _STATES = {
     "not loaded": ("is-bad", "error"),
     "not known": ("", "dashed"),
 }
-_STATE_WORDS = {**dict(Integration.State.choices), **statuses.LABELS}
+_STATE_WORDS = {**dict(Integration.State.choices), **statuses.LABELS, "holds": "Met", "fails": "Not met"}
 _SHORT_UNITS = ((86_400, "d"), (3_600, "h"), (60, "min"))
 _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 

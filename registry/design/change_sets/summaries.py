@@ -75,7 +75,8 @@ def summarize(
     old = before or DesignRecord()
     risks = [*verdict.breaking, *verdict.not_compared, *_iter_unmoved_urls(old, after)]
     if before:
-        risks += [str(effect) for effect in assess(before, after, matching=matching) if effect.verdict == "worse"]
+        consequences = assess(before, after, matching=matching)
+        risks += [consequence.describe() for consequence in consequences if consequence.verdict == "worse"]
     if len(old.contracts) <= 1 and len(after.contracts) == 1:
         name = after.contracts[0].name
         risks = [risk.removeprefix(f"{name}: ").removeprefix(f"{name}{SEPARATOR}") for risk in risks]

@@ -232,7 +232,7 @@ def test_on_call_override_is_shown_on_every_page(approved: Integration, oncall: 
     assert client.post(address, form_data | changes | {"minutes": "480"}).status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
     assert "is forced open" in text(page)
-    assert "Calls to the provider at worst 3 → 1" in text(page)
+    assert "Maximum attempts per call 3 → 1" in text(page)
     client.post(f"{LIVE}overrides/{override.pk}/", {"act": "end", "note": "Back"})
     override.refresh_from_db()
     assert override.end_note == "Back"
