@@ -16,6 +16,7 @@ from django.shortcuts import render
 from console.forms import form_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
+from registry.design.diff.consequence import format_names
 from registry.support.errors import DomainError
 
 Row = TypeVar("Row", bound=Model)
@@ -36,25 +37,42 @@ def handle(
     """Like `form_pages.handle`, but only save if the row is as the form showed it. `lock` returns it as stored now."""
 
     def build_form(posted: QueryDict | None, current: Row = row) -> forms.Form:
-        initial = build_initial(current)
-        form = form_class(posted, initial=initial)
-        form.fields["etag"] = forms.CharField(widget=forms.HiddenInput, required=False, initial=_hash(initial))
+        form = form_class(posted, initial=build_initial(current))
+        form.fields["etag"] = forms.CharField(widget=forms.HiddenInput, required=False, initial=_build_etag(form))
         return form
 
     def submit_if_unchanged(cleaned: FormData) -> HttpResponse:
+        etag = cleaned.pop("etag")
         with transaction.atomic():
-            current = lock(cleaned)
-            if cleaned.pop("etag") == _hash(build_initial(current)):
+            form = build_form(None, lock(cleaned))
+            if etag == form["etag"].initial:
                 return submit(cleaned)
+        labels = _keep_typed_values(form, build_form(request.POST), etag)
+        changes = format_names(f"“{label}”" for label in labels) or "this form"
         messages.error(
-            request, "Nothing was saved, because this changed while the form was open. Check it, and save again."
+            request, f"Nothing was saved, because someone has changed {changes}. Check the values, and save again."
         )
-        page_context = {"form": build_form(None, current), "is_stale": True, **context()}
-        return render(request, template, page_context, status=HTTPStatus.CONFLICT)
+        return render(request, template, {"form": form, "is_stale": True, **context()}, status=HTTPStatus.CONFLICT)
 
     return form_pages.handle(request, template, build_form, submit_if_unchanged, context, catch=catch)
 
 
-def _hash(initial: FormData) -> str:
-    serialized = json.dumps(initial, sort_keys=True, default=lambda related_row: related_row.pk)
-    return hashlib.sha256(serialized.encode()).hexdigest()[:32]
+def _keep_typed_values(form: forms.Form, posted_form: forms.Form, etag: str) -> list[str]:
+    """Copy what was typed into `form`, except where a colleague has changed a field. Return those fields' labels."""
+    labels = []
+    for field in form.visible_fields():
+        if _hash_initial(form, field.name) in etag.split():
+            form.initial[field.name] = posted_form[field.name].value()
+        else:
+            labels.append(str(field.label))
+    return labels
+
+
+def _build_etag(form: forms.Form) -> str:
+    """Hash each value separately, so that a conflict can be traced to its field."""
+    return " ".join(_hash_initial(form, name) for name in form.fields)
+
+
+def _hash_initial(form: forms.Form, name: str) -> str:
+    serialized = json.dumps([name, form.initial.get(name)], default=lambda related_row: related_row.pk)
+    return hashlib.sha256(serialized.encode()).hexdigest()[:16]

@@ -1,14 +1,15 @@
 """The form for a rule that says how many signatures a review needs."""
 
+from functools import partial
+
 from django.contrib import messages
 from django.http import HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
 from console.current_user import get_user
-from console.forms import form_pages
-from console.forms.common import add_form_errors, get_form_status
-from console.forms.form_pages import Link
+from console.forms import edit_pages, form_pages
+from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry.access import permissions
@@ -22,20 +23,30 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     by = get_user(request)
     permissions.require_approval_rule_editor(by)
     rule = get_object_or_404(ApprovalRule, pk=key) if key else None
-    suggestion = {name: request.GET[name] for name in ("name", "systems", *Role.values) if name in request.GET}
-    form = ApprovalRuleForm(request.POST or None, initial=ApprovalRuleForm.build_initial(rule) if rule else suggestion)
-    if request.method == "POST" and form.is_valid():
-        try:
-            saved = approvals.save_rule(rule=rule, by=by, **form.to_arguments())
-        except Invalid as error:
-            add_form_errors(form, error)
-        else:
-            messages.success(request, f"{saved.name} is saved. It applies to new reviews.")
-            integration = Integration.objects.filter(slug=request.GET.get("submit", "").replace("\x00", "")).first()
-            return redirect("submit", integration.slug) if integration else redirect("approval-rules")
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        minimums = {role: cleaned.pop(role) or 0 for role in Role.values}
+        saved = approvals.save_rule(rule=rule, minimums=minimums, by=by, **cleaned)
+        messages.success(request, f"{saved.name} is saved. It applies to new reviews.")
+        integration = Integration.objects.filter(slug=request.GET.get("submit", "").replace("\x00", "")).first()
+        return redirect("submit", integration.slug) if integration else redirect("approval-rules")
+
     context = {
-        "form": form,
         "title": f"Edit {rule.name}" if rule else "New approval rule",
         "crumb": Link("Reviews and checks", reverse("approval-rules")),
     }
-    return render(request, form_pages.TEMPLATE, context, status=get_form_status(form))
+    if rule is None:
+        suggestion = {name: request.GET[name] for name in ("name", "systems", *Role.values) if name in request.GET}
+        build_form = partial(ApprovalRuleForm, initial=suggestion)
+        return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context, catch=Invalid)
+    return edit_pages.handle(
+        request,
+        form_pages.TEMPLATE,
+        ApprovalRuleForm,
+        submit,
+        lambda: context,
+        row=rule,
+        build_initial=ApprovalRuleForm.build_initial,
+        lock=lambda _: get_object_or_404(ApprovalRule.objects.select_for_update(), pk=key),
+        catch=Invalid,
+    )

@@ -99,11 +99,6 @@ class ApprovalRuleForm(forms.Form):
             )
         self.order_fields(["name", "weight", *CONDITIONS, *Role.values])
 
-    def to_arguments(self) -> dict[str, Any]:
-        """Return the values as the service expects them."""
-        cleaned = dict(self.cleaned_data)
-        return cleaned | {"minimums": {role: cleaned.pop(role) or 0 for role in Role.values}}
-
     @staticmethod
     def build_initial(rule: ApprovalRule) -> dict[str, Any]:
         names = ("name", "weight", *CONDITIONS, "threads_block", "is_active")

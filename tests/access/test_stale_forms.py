@@ -5,8 +5,9 @@ from bs4 import BeautifulSoup
 from django.contrib.auth.models import Permission
 from django.forms import model_to_dict
 
-from registry.models import Membership, Person, System, Team, Webhook
+from registry.models import ApprovalRule, Membership, Person, System, Team, Webhook
 from registry.services.notifications import webhooks
+from registry.services.review import approvals
 from tests import landscape
 from tests.console.browsing import sign_in, text
 
@@ -22,6 +23,7 @@ REMOVALS = {
     "team's signature": lambda _: Team.objects.update(is_security=False),
     "team's system": lambda _: System.objects.update(team=Team.objects.get(slug="platform")),
     "webhook": lambda _: Webhook.objects.update(is_active=False),
+    "shorter review": lambda _: ApprovalRule.objects.filter(name="Short").update(is_active=False),
 }
 
 
@@ -37,7 +39,11 @@ def read_form(page):
 
 
 def load_access():
-    rows = [model_to_dict(row) for model in (Person, Team, System, Webhook) for row in model.objects.order_by("pk")]
+    rows = [
+        model_to_dict(row)
+        for model in (Person, Team, System, Webhook, ApprovalRule)
+        for row in model.objects.order_by("pk")
+    ]
     return rows, set(Membership.objects.values_list("person", "team", "is_lead"))
 
 
@@ -48,8 +54,15 @@ def urls(ada, cora, catalog):
     cora.groups.add(landscape.get_group("approvers"))
     cora.user_permissions.add(Permission.objects.get(codename="override_settings"))
     webhook, _ = webhooks.save(name="Chat", url="https://hooks.example.com/", kinds=["review.signed"], by=ada)
+    rule = approvals.save_rule(name="Short", weight=500, minimums={"author": 1, "approver": 1}, by=ada)
     own_pages = [f"/people/{cora.pk}/{page}" for page in ("", "rights/", "correct/")]
-    return [*own_pages, "/teams/checkout/edit/", "/systems/order-service/edit/", f"/webhooks/{webhook.pk}/edit/"]
+    return [
+        *own_pages,
+        "/teams/checkout/edit/",
+        "/systems/order-service/edit/",
+        f"/webhooks/{webhook.pk}/edit/",
+        f"/approval-rules/{rule.pk}/",
+    ]
 
 
 @pytest.mark.slow
@@ -80,4 +93,17 @@ def test_neither_a_typing_error_nor_an_upgrade_makes_a_tab_fresh(urls, ada, cora
     client.post(url, read_form(client.post(url, fields | {"name": ""})) | {"name": "Checkout"})
     client.post(url, {name: texts for name, texts in fields.items() if name != "etag"})
 
+    assert not cora.memberships.exists()
+
+
+def test_a_conflict_names_its_field_and_keeps_what_was_typed_in_the_others(urls, ada, cora):
+    client, url = sign_in(ada), "/teams/checkout/edit/"
+    fields = read_form(client.get(url))
+    cora.memberships.all().delete()
+
+    conflict = client.post(url, fields | {"name": "Tills"})
+    assert "someone has changed “Leads”." in text(conflict)
+    client.post(url, read_form(conflict))
+
+    assert Team.objects.get(slug="checkout").name == "Tills"
     assert not cora.memberships.exists()

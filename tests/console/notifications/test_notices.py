@@ -143,7 +143,7 @@ def test_administrator_edits_approval_rules_that_everyone_can_read(
     by_ada.post("/approval-rules/new/", RULE | MINIMUMS)
     rule = ApprovalRule.objects.get()
     assert (rule.within, rule.minimums) == (["monitoring"], {"author": 1, "platform": 1, "approver": 1})
-    by_ada.post(f"/approval-rules/{rule.pk}/", RULE | MINIMUMS | {"approver": "2"})
+    edit(by_ada, f"/approval-rules/{rule.pk}/", RULE | MINIMUMS | {"approver": "2"})
     client.force_login(cora)
     html = markup(client.get("/approval-rules/"))
     assert "Small changes" in html
