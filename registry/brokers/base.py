@@ -58,7 +58,7 @@ class IdKind(StrEnum):
     MESSAGE_ID = "message_id"
     """By the ID its producer assigned: as reliable as the producer."""
     WEAK = "weak"
-    """Not at all: two messages with equal bytes may be different ones, so they are never treated as the same."""
+    """The message has no ID. Messages with equal bytes may be different ones, so they never count as the same."""
 
 
 class SendStatus(StrEnum):

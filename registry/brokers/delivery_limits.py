@@ -7,7 +7,7 @@ from .rabbitmq_description import CLASSIC, QUORUM
 
 DEFAULT_LIMIT = 20
 DEFAULT_LIMIT_SINCE = (4, 0)
-"""Also the first version in which a negative limit means none."""
+"""The first RabbitMQ version with a default delivery limit, and in which a negative limit means unlimited."""
 UNREAD = "The queue's delivery limit can't be read, and RabbitMQ drops a message above it."
 
 

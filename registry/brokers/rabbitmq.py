@@ -309,7 +309,10 @@ class RabbitMQ(Broker):
         return delivery_limits.find_hazard(settings, self._read_version())
 
     def _is_classic(self) -> bool:
-        """The kind was chosen by a person. AMQP only names the real one when it refuses an argument for streams."""
+        """Ask the broker whether this is a classic queue, because the configured kind may be wrong.
+
+        AMQP only reveals a queue's type in the error with which it refuses an argument meant for streams.
+        """
         if (self._read_version() or (0, 0)) < TYPE_NAMING_VERSION:
             return False
         with self._open_channel() as channel:
@@ -390,7 +393,7 @@ class RabbitMQ(Broker):
         return True
 
     def _on_blocked(self, _reason: str) -> None:
-        """RabbitMQ reads nothing more from the connection, so only a confirmation is worth waiting for."""
+        """Fail at once, because RabbitMQ has stopped reading the connection. Only wait for a pending confirmation."""
         self.is_blocked = True
         if not self.awaits_confirmation:
             raise BrokerBusy(BLOCKED)

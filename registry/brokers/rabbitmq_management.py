@@ -35,7 +35,7 @@ class Management:
         return queue
 
     def has_statistics(self) -> bool:
-        """Without them, a missing count isn't zero."""
+        """Whether RabbitMQ collects statistics. Only then does a missing count mean zero."""
         overview = self._fetch("/api/overview?columns=disable_stats,rates_mode")
         if not isinstance(overview, dict):
             raise BrokerError(WRONG_ANSWER)
@@ -53,7 +53,7 @@ class Management:
         return delivery_count - self.count_events(name, "redeliver", seconds_ago=seconds_ago)
 
     def count_messages(self, name: str) -> int:
-        """Count those that wait and those that aren't acknowledged. Unlike the statistics, this asks the queue."""
+        """Count ready and unacknowledged messages. This asks the queue itself, because the statistics lag behind."""
         queue = self.fetch_queue(name, LIVE_COUNTS)
         if "messages" not in queue:
             # Older versions only count in the list.

@@ -22,7 +22,10 @@ REPORT_SECONDS = 2 * SAMPLE_SECONDS
 PROMPT_SECONDS = 15
 """A message that is taken later had to wait, so that it could be purged or expire."""
 PERIODS_S = (5, 10, 20, 40, 80, 160, 320, 580)
-"""Messages share these, because each costs a request. RabbitMQ keeps its samples for ten minutes."""
+"""A message's age is rounded down to one of these periods, because each distinct period costs a request.
+
+RabbitMQ keeps its samples for ten minutes.
+"""
 NO_COUNTS = "RabbitMQ only shows through its management API whether a consumer works."
 
 

@@ -105,7 +105,10 @@ class Router:
     def _measure_waits(
         self, queue: str, next_queues: frozenset[str], route: Route, expiries: dict[str, int]
     ) -> dict[str, float]:
-        """A wait queue gets the messages that this queue rejects, or the consumer itself publishes to it."""
+        """Estimate the seconds that a failing message spends in each wait queue, which delays its next try.
+
+        A message gets there when `queue` rejects it, or when the consumer publishes it there.
+        """
         waits: dict[str, float] = {}
         if not self.management.has_statistics():
             waits = dict.fromkeys(

@@ -13,7 +13,7 @@ class Evidence(Enum):
     TAKEN = auto()
     """A consumer got the message. That doesn't say what it did with it."""
     SEEMS_TAKEN = auto()
-    """The counts say so, but they are approximate, so further readings have to agree."""
+    """The counts suggest that a consumer got the message. They are approximate, so later readings must agree."""
     UNTRACEABLE = auto()
     """The broker can't tell, and nothing shows that the message still waits."""
     TOO_EARLY = auto()

@@ -18,7 +18,7 @@ def parse_redrive_policy(attributes: Mapping[str, str]) -> dict[str, Any]:
 
 
 def compute_delay(attributes: Mapping[str, str]) -> timedelta:
-    """Return when the counts are believed."""
+    """Return how long to wait after sending before the queue's counts can be trusted."""
     return max(COUNT_DELAY, min(_compute_time_to_fail(attributes), MAX_DELAY))
 
 

@@ -70,8 +70,6 @@ class BulkPreview:
 
 @dataclass(frozen=True, slots=True)
 class BulkOutcome:
-    """The result of a bulk action."""
-
     done: int
     error: Conflict | None = None
 

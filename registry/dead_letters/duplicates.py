@@ -18,7 +18,7 @@ AttemptState = RedriveAttempt.State
 class Twin:
     letter: DeadLetter
     latest: DeadLetter
-    """Its latest failure, which has its state."""
+    """The twin's latest failure, whose state is the current state of the message."""
     was_sent: bool
     may_have_been_sent: bool
 

@@ -35,8 +35,10 @@ def expire(source: DeadLetterSource, at: datetime, limit: int) -> int:
 
 
 def _build_closed_condition(cutoff: datetime) -> Q:
-    """A decision that can still be taken back or go wrong starts the period anew, or an old message would be deleted
-    as soon as someone parks or redrives it.
+    """Return the condition that a message is closed, so that its payload may expire.
+
+    A decision that can still be reversed or turn out wrong restarts the retention period. Otherwise an old message
+    would be deleted as soon as someone parks or redrives it.
     """
     is_reopenable = Q(state__in=(*SET_ASIDE, State.PRESUMED_RESOLVED)) & ~IS_PARKED_BY_REGISTRY
     # The first body of a message that still waits can be sent again.

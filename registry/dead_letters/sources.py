@@ -206,7 +206,7 @@ def add_masks(source: DeadLetterSource, names: Iterable[str]) -> None:
 
 @transaction.atomic
 def change_mode(source: DeadLetterSource, mode: str, *, agreed: bool = False, by: Person) -> DeadLetterSource:
-    """Change how the source is read. `agreed` confirms that the user accepts the side effects described by `risk`."""
+    """Change how the source is read. `agreed` confirms that the user accepts the side effects in `describe_risk`."""
     locked_source = lock_source(source)
     permissions.require_source_keeper(by, locked_source.owner)
     validator = Validator(verbatim=True)
@@ -372,7 +372,10 @@ def _validate_conventions(validator: Validator, conventions: dict[str, Any], mas
 
 
 def _require_reader_to_show_more(source: DeadLetterSource, fields: dict[str, Any], *, by: Person) -> None:
-    """What conventions find becomes part of causes, which people see without the right to read messages."""
+    """Require the right to read messages for a change that could expose their content.
+
+    The values that a header mapping extracts become part of causes, which people see without that right.
+    """
     paths = {name: fields.get(name, getattr(source, name)) for name in CONVENTIONS}
     if any(path not in ("", getattr(source, name)) for name, path in paths.items()):
         _require_reader(source, "set its header mapping", by=by)

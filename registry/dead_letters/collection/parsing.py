@@ -40,7 +40,7 @@ MAX_ATTEMPTS = 2**31 - 1
 ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
 TIME_COPYING_FAMILIES = frozenset({"Kafka Connect", "Kafka Streams"})
-"""They give a dead letter the timestamp of the record that failed."""
+"""Libraries whose dead letters keep the original record's timestamp, which is not the time of the failure."""
 FAILURE_COLUMNS = ("reason", "error_class", "message", "origin", "consumer")
 """The details of a failure that are stored with the message."""
 

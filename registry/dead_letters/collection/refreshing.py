@@ -66,7 +66,7 @@ def request_schemas(broker: Broker, schema_ids: Collection[str]) -> None:
 
 
 def request_named_schemas(design: TopicDesign) -> None:
-    """Queue the schemas that decoding asked for in vain."""
+    """Queue for fetching the schemas that decoding needed, and that haven't been requested yet."""
     if isinstance(design.writer_schemas, SourceSchemas):
         request_schemas(design.writer_schemas.source.broker, design.writer_schemas.unrequested_ids)
 
@@ -173,7 +173,7 @@ def _compute_columns(
 
 
 def _hide_error(letter: DeadLetter, mask: Mask) -> dict[str, Any]:
-    """Without the payload, nobody knows which values were masked, so only keywords stay."""
+    """Hide the free text of an error. Without the payload, it is unknown which masked values the text may quote."""
     if not mask:
         return {}
     is_keyword = not letter.reason or letter.reason.isidentifier()

@@ -73,7 +73,10 @@ def _hash_bodies(
 
 
 def _may_follow(letter: DeadLetter, attempt: RedriveAttempt) -> bool:
-    """Whether nothing speaks against it: another key, another consumer, or a time before the attempt."""
+    """Whether this dead letter could be the message of `attempt`, failing again.
+
+    Another ordering key, another consumer, or a timestamp before the attempt rules that out.
+    """
     sent_letter = attempt.letter
     for name in ("ordering_key", "consumer"):
         if len({getattr(letter, name), getattr(sent_letter, name)} - {""}) > 1:

@@ -16,7 +16,7 @@ DRAMATIQ_DELAY_SUFFIX = ".DQ"
 
 @dataclass
 class QueueFinder:
-    """Asks the broker for its list once. What the broker doesn't say isn't found."""
+    """Searches the broker's list of queues and topics, which is fetched once. If that fails, the list is empty."""
 
     source: DeadLetterSource
 

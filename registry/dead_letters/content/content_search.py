@@ -123,7 +123,7 @@ def forget_content(source: DeadLetterSource, keys: Collection[int]) -> None:
 
 
 def _forget_excluded(search: LetterSearch, keys: set[int]) -> None:
-    """Zeros take their places, because the length of a list tells whether it is complete."""
+    """Replace these keys by zeros in `search.excluded`. A list must keep its length, which shows if it is complete."""
     for position, excluded_keys in search.excluded.items():
         if not keys.isdisjoint(excluded_keys):
             search.excluded[position] = [0 if key in keys else key for key in excluded_keys]

@@ -84,7 +84,10 @@ def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> Masked
 
 
 def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:
-    """Return the masked headers after the fields that describe the failure. Of the same name, the header counts."""
+    """Return the body's failure fields as headers, followed by the real headers, all masked.
+
+    The last value of a name counts, so a header takes precedence over a field of the same name.
+    """
     paths = [path for name in (*FAILURE_CONVENTIONS, "id_header") if (path := getattr(source, name))]
     fields = parse_fields(payload.body) if paths else None
     if task := parse_dramatiq_task(payload.body):

@@ -127,7 +127,10 @@ def read_key(source: DeadLetterSource, payload: PlainPayload) -> bytes | None:
 
 
 def is_as_consumed(headers: Headers) -> bool:
-    """Brokers and known libraries describe a failure in headers, and leave the body alone."""
+    """Whether the body is the one that the consumer received, and not an envelope.
+
+    Brokers and known libraries describe a failure in headers, and leave the body unchanged.
+    """
     failure = failure_headers.parse(headers)
     return bool(failure.origin) and failure_headers.UNKNOWN_LIBRARY not in failure.families
 

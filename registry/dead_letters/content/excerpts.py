@@ -14,7 +14,7 @@ MAX_PAGE_BYTES = 500_000
 
 
 def load_excerpts(source: DeadLetterSource, letters: Iterable[DeadLetter]) -> dict[int, str]:
-    """Only for people who may read the source's messages."""
+    """Return the excerpts by message ID. The caller must check that the user may read the source's messages."""
     letter_ids = []
     stored_size = 0
     for letter in sorted(letters, key=lambda letter: letter.size):

@@ -8,28 +8,28 @@ from itertools import islice
 
 MIN_LENGTH = 4
 MAX_NAME_WORDS = 4
-"""A value of so few words may be a name, in which a short word such as Lee counts too."""
+"""A value of up to this many words may be a name, so its short words, such as Lee, are hidden too."""
 SHARED_DIGITS = 7
-"""Two numbers with so many digits in common are the same, whatever their prefixes and separators."""
+"""Numbers that share this many consecutive digits count as the same, whatever their prefixes and separators."""
 MAX_CUTS = 100
 MAX_TOTAL_LENGTH = 200_000
-"""So many characters of a message's masked values are taken apart, the shortest values first."""
+"""Up to this many characters of a message's masked values are split into parts, the shortest values first."""
 COMMON_WORDS = frozenset({
     "the", "and", "for", "not", "with", "from", "that", "this", "have", "been", "must", "when",
     "null", "none", "true", "false", "http", "https", "error", "failed", "invalid",
 })  # fmt: skip
-"""They say nothing about a person, and errors are hard to read without them."""
+"""Words that aren't hidden as parts of a value. They identify nobody, and errors are hard to read without them."""
 _ADDRESS = re.compile(r"([\w.+'-]{1,64})@[\w.-]{0,252}\w")
 _SEPARATOR = re.compile(r"[\r\n,;|]")
 _LETTERS_OR_DIGITS = re.compile(r"[^\W\d_]+|\d+")
 _LONG_NUMBER = re.compile(rf"\d(?:[ ()./-]{{0,3}}\d){{{SHARED_DIGITS - 1},}}")
 _LETTER = r"[\w\u0300-\u036f]"
-"""Folding separates the accents."""
+"""Includes combining accents, because folding separates them from their letters."""
 _BESIDE_ELLIPSIS = re.compile(
     rf"(?<!{_LETTER}){_LETTER}{{3,100}}(?= ?(?:\.\.\.|…))|(?:(?<=\.\.\.)|(?<=…)){_LETTER}{{3,100}}"
 )
 _DATE_OR_JSON = re.compile(r'\d{4}-\d\d?-\d\d?(?:[T ][\d:.+Z-]+)?|\[?\s*\{\s*".*[}\]]', re.DOTALL)
-"""These are taken apart elsewhere. A year or the name of a field would hide too much."""
+"""Dates and JSON are handled elsewhere. Splitting them here would hide every mention of a year or a field name."""
 
 
 def choose_divisible(values: Iterable[str]) -> Iterator[str]:

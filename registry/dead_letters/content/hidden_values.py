@@ -98,7 +98,10 @@ class HiddenValues:
 
     @cached_property
     def _least_length(self) -> int:
-        """No shorter text has a value. Dates and parts are not only found by their spellings."""
+        """The length below which a text can't contain a hidden value.
+
+        It is 0 if there are dates or parts of values, which also match in other forms than the listed spellings.
+        """
         return 0 if self._dates or self._divisible_values else min(map(len, self._spellings), default=0)
 
     def occur_in_plain(self, text: str) -> bool:

@@ -39,7 +39,7 @@ def list_unmatched(names: Sequence[str], samples: Iterable[DecodedPayload]) -> l
 
 
 def _decode_latest(source: DeadLetterSource) -> Iterator[DecodedPayload]:
-    """One at a time and within a limit, because the queue's page waits for it. Mostly the first is enough."""
+    """Decode the latest messages lazily, up to a size limit, because a page is waiting. One is usually enough."""
     keys, stored_size = [], 0
     for key, size in source.letters.filter(payload__isnull=False).values_list("pk", "size")[:SAMPLE_SIZE]:
         if stored_size <= MAX_BYTES:

@@ -150,7 +150,7 @@ def _decode_mime_words(words: str) -> str:
 
 @lru_cache(maxsize=4_096)
 def _fold_character(character: str) -> str:
-    """Upper case comes first, because it joins letters such as the Turkish i's."""
+    """Convert to upper case before folding, so that variants such as the Turkish dotted and dotless i become equal."""
     return unicodedata.normalize("NFD", character.upper().casefold()).replace(DOT_ABOVE, "").replace("\r", "")
 
 

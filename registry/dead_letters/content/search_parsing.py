@@ -97,7 +97,7 @@ def _check_word(before: Token, word: Token, after: Token) -> None:
 
 
 def _check_joint(earlier: list[Token], joint: Token, after: Token) -> None:
-    """In `tenant!=nordic, baltic`, the word may be a second value."""
+    """Refuse an ambiguous search. In `tenant!=nordic, baltic`, the last word may be a second value or a search word."""
     before = earlier[-1]
     if before.kind != Kind.CONDITION or before.text.startswith('"'):
         return

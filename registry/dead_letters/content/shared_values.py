@@ -17,7 +17,7 @@ from registry.support.shortening import shorten
 SAMPLE_SIZE = 500
 MAX_BYTES = 1_500_000
 MAX_READING_S = 2
-"""Of processor time. No further message is read after it."""
+"""The processor time, in seconds, after which no further message is read."""
 MAX_FIELDS = 300
 MAX_VALUES = 8
 MAX_LENGTH = 100

@@ -113,7 +113,7 @@ def _has_value(term: Term, spellings: set[str]) -> bool:
 
 
 def _is_in_error(term: Term, column_text: str) -> bool:
-    """An error may say status=503."""
+    """Whether the error text contains the term as `field=value`, such as status=503."""
     label = rf"\b{re.escape(term.field)}="
     if term.is_pattern:
         return _has_value(term, set(re.findall(rf"{label}([^\s,;)]+)", column_text.casefold(), re.IGNORECASE)))

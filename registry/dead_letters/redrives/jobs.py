@@ -57,7 +57,7 @@ class Progress:
     resolved: int
     """Messages whose consumer reported that they were processed."""
     presumed_resolved: int
-    """Messages that have stayed away, or that a person marked as processed. For the counts below, see `Result`."""
+    """Messages that didn't fail again, or that a person marked as processed. For the counts below, see `Result`."""
     processed: int
     stayed_away: int
     acknowledged: int
@@ -254,7 +254,7 @@ def send_rest(job: RedriveJob, *, by: Person) -> RedriveJob:
 
 
 def is_bound_by_approval(job: RedriveJob, person: Person) -> bool:
-    """Whoever needed a second person can't loosen what that person has approved."""
+    """Whether this user requested a redrive that needs approval, and so may not exceed its rate or skip its pauses."""
     return job.needs_second and person.pk == job.requested_by_id
 
 

@@ -29,7 +29,7 @@ class Option:
     topic: str
     kind: str
     hint: str = ""
-    """Why it is proposed; "" if nothing speaks for it."""
+    """Why this destination is recommended; "" if it isn't."""
     new_origin: str = ""
     """The origin for which it has to be added as a destination; "" if it is one."""
     consumer: str = ""
@@ -91,7 +91,7 @@ def _suggest_origin_header(source: DeadLetterSource, letter_id: int) -> str:
 
 
 def preview(source: DeadLetterSource, questions: Iterable[Question], *, by: Person) -> targets.Choices:
-    """Let this object of the source have the answers' destinations, unsaved. Return the choices for a plan."""
+    """Add the chosen destinations to `source` in memory only. Return the choices for a plan."""
     source.allowed_destinations = source.allowed_destinations + [
         SourceDestination(
             source=source,
@@ -164,7 +164,7 @@ class Proposer:
         ]
 
     def _limit_hint(self, hint: str) -> str:
-        """A design's source may share its queue with other integrations, whose messages nobody here means."""
+        """Drop the hint if the source has a design, because its queue may also hold other integrations' messages."""
         return "" if self.source.topic else hint
 
     def list_options(self, question: Question) -> list[Option]:
@@ -224,7 +224,7 @@ class Proposer:
         return next((hops[0] for hops in readers.load_hops(self.source, [question.example]) if hops), Hop())
 
     def _get_kind(self, topic: str) -> str:
-        """A queue that the broker doesn't list is taken for the first kind, which assumes the least."""
+        """Return the kind of a destination. An unknown one gets the broker's first kind, which assumes the least."""
         default_kind = next(iter(BROKERS[self.source.broker.kind].topic_kinds), self.source.place_kind)
         if topic in self.kinds:
             return self.kinds[topic]

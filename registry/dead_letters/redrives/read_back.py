@@ -35,7 +35,7 @@ class Search:
     item_by_attempt: dict[int, int]
     missing_items: set[int]
     roots: set[str]
-    """Also identify messages whose attempts were lost with a restore."""
+    """The expected values of the ROOT header. They identify messages whose attempts were lost in a database restore."""
     positions: dict[int, str] = field(default_factory=dict)
     """The position of each sent message, keyed by the number of its attempt."""
     copied_roots: set[str] = field(default_factory=set)

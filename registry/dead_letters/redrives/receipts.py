@@ -25,7 +25,7 @@ class ReceiptRequest:
     origin: str
     messages: Sequence[SentMessage]
     knows_wait_queues: bool
-    """Whether the redrive waits as long as the broker's settings say. Then names needn't be looked at."""
+    """Whether the broker's settings gave the retry delays. If so, retry queues needn't be guessed from their names."""
     needs_evidence: bool
 
     def fetch(self) -> list[Receipt]:

@@ -75,7 +75,7 @@ def describe_return_time(job: RedriveJob) -> str:
 
 
 def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
-    """A second failure of these messages might not be noticed, so it means nothing if they stay away."""
+    """Record why a second failure of these messages might go unnoticed, so that they aren't presumed resolved."""
     items.update(doubt=truncate(doubt, 500))
 
 
@@ -89,7 +89,7 @@ def doubt_unrecognizable(job: RedriveJob) -> None:
 
 
 def keep_doubts(items: QuerySet[RedriveItem]) -> None:
-    """Once a person is asked about these messages, no later reading of the broker answers for them."""
+    """Make the doubts about these messages permanent. Once a person is asked, no later broker reading decides."""
     unproven_items = items.filter(is_read_assumed=True, doubt="")
     # Waiting for whoever records a result could deadlock. The next round gets those items.
     keys = list(
@@ -153,9 +153,9 @@ def _mark_taken(items: QuerySet[RedriveItem], now: datetime) -> None:
 
 
 def decide_results(*, at: datetime | None = None) -> int:
-    """Close the messages that were taken and have stayed away, and return how many.
+    """Close the messages that a consumer took and that didn't fail again, and return how many.
 
-    That is only known when their source was read to its end after their time to come back.
+    That is only known once `returns_within_seconds` have passed, and the source was then read to its end.
     """
     now = at or timezone.now()
     count = 0

@@ -37,9 +37,9 @@ from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
 
 MAX_RETRY_SECONDS = 86_400
-"""Anyone can write the count of a message's tries."""
+"""Caps the time in wait queues, which is computed from a count of tries that anyone can write into a header."""
 MAX_EXAMINED = 50
-"""Each of the other messages is checked when it is sent."""
+"""How many of the newest messages are checked in advance. The others are checked when they are sent."""
 
 
 @dataclass
