@@ -17,8 +17,6 @@ WITH_TOKEN = "with_token"  # noqa: S105 - a key
 
 
 class EventQuerySet(models.QuerySet["Event"]):
-    """Queries for the audit log."""
-
     def listing(
         self, *, chain: str = "", kind: str = "", actor: str = "", subject: str = "", request: str = ""
     ) -> "EventQuerySet":

@@ -49,7 +49,7 @@ class ChangeSetEntry(models.Model):
 
     @property
     def doubts(self) -> list[str]:
-        """Why a person has to decide whether it gets a copied change."""
+        """The reasons why a person has to decide whether the copied change applies to this record."""
         return list(self.preview.get("doubts", ()))
 
     @property

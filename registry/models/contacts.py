@@ -20,7 +20,7 @@ class Contact:
     address: str
     former_team: str
     former_address: str
-    """These two are what the record says, if that is different."""
+    """Like `former_team`, the value in the record if it differs from today's."""
 
 
 def find_address(system: System) -> str:

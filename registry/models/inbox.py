@@ -63,7 +63,7 @@ def check_presence(person: Person) -> Any:
 
 
 def _select_roll_backs(person: Person) -> QuerySet[Release]:
-    """Without an owner, an integration is its creator's."""
+    """Select the rollbacks of the user's integrations. One without an owner belongs to its creator."""
     is_own = Q(integration__owner=person) | Q(integration__owner=None, integration__created_by=person)
     return Release.objects.filter(is_own, kind=Release.Kind.ROLLED_BACK)
 

@@ -29,7 +29,7 @@ class Notice(models.Model):
 
 
 class InboxWatch(models.Model):
-    """The last look at a person's tasks, so that each is announced once."""
+    """A person's tasks at the last check, so that each is announced once."""
 
     # Without a constraint, because release 0.8.0 doesn't know this table.
     person = models.OneToOneField(Person, on_delete=models.CASCADE, related_name="+", db_constraint=False)
@@ -37,7 +37,7 @@ class InboxWatch(models.Model):
     known_tasks = models.JSONField(default=dict)
     """For the key of each task, the Unix time until which it stays known if it disappears."""
     is_backlog = models.BooleanField(default=False)
-    """Whether the next look finds what waited before the upgrade, which isn't announced."""
+    """Whether the next check is the first since the upgrade. The tasks that it finds are old, and aren't announced."""
 
 
 class Nudge(models.Model):

@@ -36,7 +36,7 @@ class DraftEdit(models.Model):
     changes = models.JSONField(default=list)
     """See `Change` in registry/design/writing/drafts.py."""
     place = models.TextField(blank=True)
-    """What the author aimed at. Its changes come first."""
+    """The place in the record that the author edited. Changes there come first in `changes`."""
     key = models.CharField(max_length=40, blank=True)
     """Chosen by the browser, so that an edit whose answer got lost is applied only once."""
     answer = models.TextField(blank=True)
@@ -44,7 +44,7 @@ class DraftEdit(models.Model):
     window = models.CharField(max_length=40, blank=True)
     """The page that sent it. Edits of one page never clash with each other."""
     turn = models.CharField(max_length=40, blank=True)
-    """Shared by the saves during one stay in a field, which are undone together."""
+    """Shared by the saves made while a field has the focus, so that they are undone together."""
 
     class Meta:
         ordering = ("-number",)

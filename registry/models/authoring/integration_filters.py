@@ -63,7 +63,7 @@ def has_row(rows: Any) -> Exists:
 
 
 def _ever_had(parties: Any) -> Q:
-    """A system or a team has few integrations, so the search starts with those."""
+    """Match the integrations with one of these parties in any version. They are few, so the query starts from them."""
     return build_condition("{} = ANY({})", "pk", ArraySubquery(parties.values("revision__integration")))
 
 

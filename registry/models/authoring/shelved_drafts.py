@@ -12,7 +12,7 @@ class ShelvedDraft(models.Model):
 
     revision = models.OneToOneField(Revision, on_delete=models.PROTECT, related_name="+")
     editor_ids = ArrayField(models.BigIntegerField())
-    """In place of its contributions, which would keep these people from approving the other change."""
+    """Replaces the draft's `Contribution` rows, which would keep its editors from approving the other change."""
     shelved_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     shelved_at = models.DateTimeField()
 

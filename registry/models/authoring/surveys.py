@@ -23,8 +23,6 @@ class Survey(models.Model):
 
 
 class SurveyFindingQuerySet(models.QuerySet["SurveyFinding"]):
-    """Queries for the findings of a comparison."""
-
     def listing(self, *, rule: str = "", severity: str = "") -> "SurveyFindingQuerySet":
         """Select findings by rule and severity, the most severe first; "" means no filter."""
         filters = {"code": rule, "severity": severity}
@@ -47,7 +45,7 @@ class SurveyFinding(models.Model):
     cause = models.TextField(default="", db_default="")
     """The system, topic or event by which the findings of a rule are grouped."""
     involved_slugs = ArrayField(models.TextField(), null=True)
-    """Of all its integrations. `elsewhere` has only the first few."""
+    """The slugs of all integrations that the finding concerns. `elsewhere` has only the first few."""
 
     objects = SurveyFindingQuerySet.as_manager()
 

@@ -181,7 +181,7 @@ class RedriveJob(models.Model):
 
     @property
     def returns_within_seconds(self) -> int:
-        """How long a message that was taken has to stay away."""
+        """How long after a consumer took a message it is presumed resolved, unless it fails again."""
         if not self.retry_seconds:
             return self.source.returns_within_seconds
         return max(self.source.returns_within_seconds, self.retry_seconds + QUIET_SECONDS)

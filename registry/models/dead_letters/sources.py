@@ -115,7 +115,7 @@ class DeadLetterSource(models.Model):
     retention_days = models.PositiveSmallIntegerField(default=DEFAULT_RETENTION_DAYS)
     max_redrives = models.PositiveSmallIntegerField(default=3)
     unknown_policy = models.CharField(max_length=10, choices=UnknownPolicy, blank=True)
-    """"" uses the design's policy: see `guarantees.unknown_policy`."""
+    """If empty, the design's policy applies: see `guarantees.get_unknown_policy`."""
     returns_within_seconds = models.PositiveIntegerField(default=600)
     """A retried message counts as processed if it doesn't fail again within this time after its acknowledgement."""
     is_active = models.BooleanField(default=True)
@@ -142,7 +142,7 @@ class DeadLetterSource(models.Model):
     read_through_at = models.DateTimeField(null=True)
     """When the last collection started that reached the end of the source: all earlier dead letters are stored."""
     trouble = models.CharField(max_length=500, blank=True)
-    """The first of the next two errors that isn't empty."""
+    """`collection_trouble` if it is set, or else `count_trouble`."""
     collection_trouble = models.CharField(max_length=500, blank=True, db_default="")
     count_trouble = models.CharField(max_length=500, blank=True, db_default="")
     """Each error stays until the same work succeeds."""

@@ -44,7 +44,7 @@ class LoadedRules(models.Model):
 
 
 class Alertmanager(ConnectedServer):
-    """That of production also answers for the environments that have none."""
+    """The Alertmanager of an environment. Environments without one use production's."""
 
     environment = models.OneToOneField(Environment, on_delete=models.CASCADE, related_name="alertmanager")
     changed_at = models.DateTimeField()
@@ -70,7 +70,7 @@ class LoadedRoutes(models.Model):
 
 
 class AlertingToken(models.Model):
-    """The token that was last used for a purpose. If it ends, nothing arrives that could say so."""
+    """The token last used to report alerts or fetch rules. Remembered, because its expiry would go unnoticed."""
 
     class Purpose(models.TextChoices):
         REPORTING = "reporting"

@@ -104,7 +104,7 @@ class Alert(models.Model):
         return self.silenced_until is not None and self.silenced_until > timezone.now()
 
     def is_explained_by(self, readings: Iterable[Reading]) -> bool:
-        """Whether it only repeats, with an older figure, that calls of its integration fail."""
+        """Whether the alert is about failing calls that these readings already show, with newer figures."""
         if self.name not in FAILING_CALL_ALERTS:
             return False
         return any(reading.is_failing and self.environment_id in (None, reading.environment_id) for reading in readings)

@@ -5,12 +5,12 @@ from django.db import models
 
 
 class DisruptionWatch(models.Model):
-    """The last look at one kind of disruption."""
+    """When one kind of disruption was last checked."""
 
     kind = models.CharField(max_length=30, unique=True)
     looked_at = models.DateTimeField()
     counts = models.JSONField(default=dict)
-    """What the next look compares with, such as the number of dead letters of each source."""
+    """What the next check compares with, such as the number of dead letters of each source."""
 
 
 class Disruption(models.Model):
@@ -27,7 +27,7 @@ class Disruption(models.Model):
     calm_since = models.DateTimeField(null=True)
     has_recovered = models.BooleanField(default=False)
     is_backlog = models.BooleanField(default=False)
-    """Whether it already failed at the first look. Nobody is told of it."""
+    """Whether it was already failing at the very first check of its kind. Nobody is notified then."""
     notified_ids = ArrayField(models.BigIntegerField(), default=list)
     """Its owners who know of the outage, and not yet of its end."""
 

@@ -113,7 +113,7 @@ class Health:
 
     @property
     def headline(self) -> Reading | None:
-        """The reading that stands for the integration. Healthy contracts don't water down one that fails."""
+        """The worst reading if it is failing, or else the total, so that healthy contracts can't hide a failing one."""
         if self.readings and self.readings[0].is_failing:
             return self.readings[0]
         return self.total
@@ -151,7 +151,10 @@ def _choose_readings(selected: Mapping[str, Any], *, counts_idle_breakers: bool)
 
 
 def _question(reading: Reading, observed: Reading | None, *, has_success: bool) -> Reading:
-    """An SDK leaves out calls that its service cancels early, so its counts can't show that all is well."""
+    """Cross-check a healthy reading of an SDK, which doesn't count the calls that its service cancels early.
+
+    Prefer telemetry if it shows an outage. Otherwise mark the reading as doubtful, unless a call succeeded recently.
+    """
     if observed and observed.is_broken:
         return observed
     if has_success:

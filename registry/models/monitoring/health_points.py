@@ -30,14 +30,14 @@ class HealthPoint(models.Model):
     calls = models.PositiveBigIntegerField(null=True)
     failed = models.PositiveBigIntegerField(null=True)
     latency = ArrayField(models.BigIntegerField(), null=True)
-    """These three are running totals at `sampled_at`, with rejected calls. `latency` is as in `TrafficTotal`."""
+    """As in `TrafficTotal`. Like `calls` and `failed`, a running total at `sampled_at`, with rejected calls."""
     month_calls = models.PositiveBigIntegerField(null=True)
     month_failed = models.PositiveBigIntegerField(null=True)
     """The calls of the 30 days before, for the error budget."""
     open_breakers = models.PositiveIntegerField(null=True)
     consumer_lag = models.PositiveBigIntegerField(null=True)
     dead_letters = models.PositiveBigIntegerField(null=True)
-    """These three are the highest values among the interval's samples."""
+    """Like `open_breakers` and `consumer_lag`, the highest value among the interval's samples."""
     source = models.CharField(max_length=200, blank=True, db_default="")
     """The telemetry that the calls were read from. Empty for the reports of SDKs."""
     is_uncertain = models.BooleanField(default=False, db_default=False)

@@ -61,7 +61,7 @@ class History:
     sources: list[str]
     """Where the calls come from."""
     ranges_by_time: dict[datetime, dict[str, str]]
-    """The percentiles in words. Their values are only estimates."""
+    """The range of each latency percentile as text, because the single values are only estimates."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,7 +155,7 @@ def load_around(release: Release) -> tuple[Calls | None, Calls | None]:
 
 @dataclass(frozen=True, slots=True)
 class Achievement:
-    """What service levels are compared with."""
+    """The measured failures and durations that service levels are compared with."""
 
     source: str
     sampled_at: datetime

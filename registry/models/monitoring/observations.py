@@ -17,7 +17,7 @@ SYMPTOMS = ("errors", "cut_off", "latency", "timeout")
 
 
 class Measurement(models.Model):
-    """The last week of calls between two systems, from the best source. Unknown names stand for themselves."""
+    """The last week of calls between two systems, from the best source. A name that matches no system is kept as is."""
 
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_index=False)
     consumer = models.CharField(max_length=MAX_NAME_LENGTH)
@@ -25,10 +25,10 @@ class Measurement(models.Model):
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, null=True, related_name="+")
     """Set if exactly one integration in force has calls between the two."""
     contract = models.CharField(max_length=100, blank=True)
-    """Set if exactly one contract in force has."""
+    """Set if exactly one contract in force has calls between the two."""
     source = models.CharField(max_length=30)
     selectors = models.JSONField()
-    """Of the main source. Only release 0.3.0 reads it, and it may run during an upgrade."""
+    """The selectors of the main source. Only release 0.3.0 reads them, and it may run during an upgrade."""
     parts = models.JSONField(default=dict, db_default={})
     """By source, for each pair that is included: the client's label and name, and the server's label and name."""
     counted_parts = models.JSONField(default=dict, db_default={})
@@ -124,5 +124,5 @@ class Observation(models.Model):
 
     @property
     def query(self) -> dict[str, str | int]:
-        """Identifies its measurement in an address."""
+        """The URL parameters that identify the entry's measurement."""
         return {"environment": self.environment_id, "consumer": self.consumer, "provider": self.provider}

@@ -77,7 +77,7 @@ class DayOfCalls(models.Model):
     first_minute = models.DateTimeField()
     last_minute = models.DateTimeField()
     active_minutes = models.PositiveIntegerField(default=1)
-    """These three are about the minutes in which calls were reported."""
+    """The number of minutes with reported calls, from `first_minute` to `last_minute`."""
     last_minute_attempts = models.PositiveBigIntegerField(default=0)
     busiest_minute_attempts = models.PositiveBigIntegerField(default=0)
 

@@ -42,7 +42,7 @@ SIDES = {Role.CONSUMER_LEAD: "consumer", Role.PROVIDER_LEAD: "provider"}
 TEAM_ROLES = {Role.PLATFORM: "is_platform", Role.PRIVACY: "is_privacy", Role.SECURITY: "is_security"}
 """Roles that any member of a team signs, with the column that marks such a team."""
 FIVE_ROLES = (Role.AUTHOR, Role.CONSUMER_LEAD, Role.PROVIDER_LEAD, Role.PLATFORM, Role.APPROVER)
-"""Those of the template. Only approval rules ask for the others."""
+"""The roles in the document template. Only approval rules ask for the other roles."""
 
 TYPED_SECTIONS = tuple(section for section in SECTIONS if section not in FREE_SECTIONS)
 ROLE_SECTIONS: dict[str, tuple[str, ...]] = {
@@ -203,7 +203,7 @@ class _Identity:
     team_roles: frozenset[Role]
     approves: bool
     merged_teams: dict[str, int]
-    """Those that were merged into the teams that it leads, as in `Team`."""
+    """The teams that were merged into those in `leads`: see `Team.merged_teams`."""
 
 
 def _find_approvers(person: Person, absent: list[int]) -> set[int]:
@@ -433,7 +433,7 @@ class Review(models.Model):
         return f"{MEANINGS[role]} This includes the {join_words(names)}."
 
     def _list_further_sections(self, role: str) -> tuple[str, ...]:
-        """It is the consumer who retries a topic's messages, and keeps their order meanwhile."""
+        """With message retries, the consumer's lead also signs topics and ordering, which the consumer implements."""
         if role == Role.CONSUMER_LEAD and self.requirement.get("has_message_retries"):
             return ("topics", "ordering", *FREE_SECTIONS)
         return FREE_SECTIONS

@@ -55,7 +55,7 @@ class Thread(models.Model):
     place = models.TextField(blank=True, default="", db_default="")
     """The subject by the identities of its items, which a rename or a move doesn't change."""
     value_hash = models.CharField(max_length=64, blank=True, default="", db_default="")
-    """Of the subject's value when the thread was opened."""
+    """The hash of the subject's value when the thread was opened."""
     opened_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     opened_at = models.DateTimeField()
     updated_at = models.DateTimeField()
