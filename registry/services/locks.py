@@ -58,7 +58,7 @@ def lock_people(keys: Iterable[int]) -> dict[int, Person]:
 
 
 def lock_members(team: Team, *, joining: Iterable[Person]) -> None:
-    """A person's page removes a membership under the lock of the person, not of the team."""
+    """Lock current and new members. A person's page removes memberships while locking only the person, not the team."""
     lock_people([*team.memberships.values_list("person", flat=True), *(person.pk for person in joining)])
 
 

@@ -29,7 +29,7 @@ class CallEffect:
 
 
 def pair_contracts(old: DesignRecord | None, new: DesignRecord) -> list[tuple[Contract, Contract]]:
-    """Return each contract for calls with its earlier self, which is empty if it is new."""
+    """Return the old and new state of each contract that makes calls. For a new contract, the old one is empty."""
     old_contracts = old.contracts if old else ()
     earlier = {index: old_contracts[old_index] for index, old_index in match(old_contracts, new.contracts).items()}
     pairs = [(earlier.get(index, Contract()), contract) for index, contract in enumerate(new.contracts)]
@@ -60,7 +60,7 @@ def describe_worst(effects: Iterable[CallEffect]) -> str:
 
 
 def withhold_praise(consequences: list[Consequence], old: DesignRecord | None, new: DesignRecord) -> list[Consequence]:
-    """A shorter timeout shortens the wait by ending calls, so beside it nothing about the calls is marked as better."""
+    """Mark no effect on calls as an improvement if a timeout gets shorter: it only saves time by aborting calls."""
     for before, after in pair_contracts(old, new):
         for environment in _list_environments(before, after) if before.policy != after.policy else ():
             if any(isinstance(change, ShorterTimeout) for change in list_changes(before, after, environment)):

@@ -26,7 +26,7 @@ RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
     "task.submit_change_set": permissions.may_edit,
     "webhook.gone": permissions.may_manage_catalog,
 }
-"""What the readers of other requests must be able to do."""
+"""The permission that a recipient needs, by kind of notice. Requests to sign are checked separately."""
 HOW_TO_JOIN = (
     "You have to set up your account before you can open the link below. To do that, follow the link in the e-mail "
     "“Integration registry: Set up your account”. If you can't find that e-mail, or its link has expired, ask "

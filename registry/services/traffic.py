@@ -39,7 +39,7 @@ class Traffic:
         return [estimate_counted_load(contract, counted) for counted in counted_by_sdks[:1]]
 
     def without_restricted(self) -> "Traffic":
-        """For sentences that are stored where every reader of the record sees them."""
+        """Leave out the calls that not every reader of the record may see, for text that is stored for all of them."""
         return Traffic([part for part in self.parts if not part.system])
 
     @cached_property

@@ -39,7 +39,7 @@ def load(person: Person) -> Grants:
 
 
 def describe_permission(permission: Permission) -> str:
-    """Django doesn't update a stored name when the model words it anew."""
+    """Prefer the name in the model's Meta, because Django doesn't update the stored name when that changes."""
     for model in apps.get_app_config("registry").get_models():
         if name := dict(model._meta.permissions).get(permission.codename):
             return str(name)
@@ -54,7 +54,7 @@ def select_useful_permissions() -> QuerySet[Permission]:
 
 @transaction.atomic
 def change(person: Person, grants: Grants, *, by: Person) -> None:
-    """Every administrator may take these rights away."""
+    """Replace the user's grants. Any administrator may remove some, but only a superuser may add any."""
     person = people.lock_person(person, by=by)
     if grants.exceeds(load(person)):
         permissions.require_superuser(by)

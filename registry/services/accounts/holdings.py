@@ -37,7 +37,7 @@ class Kind:
         return sorted(self.describe(row).name for row in self.select_for(person))
 
     def iterate_all(self) -> Iterator[tuple[str, bool, Holding]]:
-        """Yield everybody's, each with its person's username and whether they are active."""
+        """Yield the holdings of all users, each after its holder's username and whether the holder is active."""
         prefix = self.holder and f"{self.holder}__"
         rows = self.select().annotate(held_by=F(f"{prefix}username"), is_holder_active=F(f"{prefix}is_active"))
         for row in streaming.iterate(rows.filter(held_by__isnull=False).order_by("held_by", "pk")):

@@ -21,7 +21,7 @@ class Link:
     lifetime: timedelta
     fix: str
     ends_with_deactivation: bool = False
-    """Otherwise it works again once the account is reactivated."""
+    """Whether deactivating the account voids the link for good. Otherwise it works again after reactivation."""
 
     def build_url(self, person: Person) -> str:
         token = signing.dumps([person.pk, self._hash_account_state(person)], salt=self.path)

@@ -175,7 +175,7 @@ def _replace(person: Person, password: str) -> None:
 
 
 def _identify_password(person: Person) -> str:
-    """Guesses count against one password, so a new one lifts the blocks for all networks."""
+    """Return the key for counting guesses. It changes with the password, so a new password lifts the lockouts."""
     return f"{person.pk}:{person.get_session_auth_hash()}"
 
 

@@ -239,7 +239,10 @@ def _can_administer(access: Access) -> bool:
 
 
 def _require_other_administrator(person: Person, access: Access, *, by: Person) -> None:
-    """A user who changes another is an administrator who can sign in. A machine account is not."""
+    """Keep a machine account from removing the last administrator.
+
+    A person who changes another user needs no such check, being an administrator who can sign in.
+    """
     if by.is_machine and removes_last_administrator(person, access):
         raise Conflict(f"{person.name} is the last administrator.", "Make someone else an administrator first.")
 

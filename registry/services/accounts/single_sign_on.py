@@ -170,7 +170,10 @@ def _create(identity: Identity, notes: list[str]) -> Person:
 
 
 def _refuse_second_account(identity: Identity, notes: list[str]) -> None:
-    """An address proves nothing, so it never opens an account. It is enough to hold back a second one."""
+    """Refuse to create an account for someone who seems to have one already.
+
+    An e-mail address doesn't prove an identity, so it never signs anyone in. But it is enough to prevent a duplicate.
+    """
     is_unlinked = ~Q(pk__in=SocialAccount.objects.values("user"))
     is_locked_out = Q(is_active=False) | (Q(password__startswith=UNUSABLE_PASSWORD_PREFIX) & is_unlinked)
     is_same_person = Q(pk__in=FormerIdentity.objects.filter(**identity.key).values("person"))

@@ -20,8 +20,6 @@ class ChainProblem:
 
 @dataclass(slots=True)
 class VerificationResult:
-    """The result of verifying the audit log."""
-
     events: int = 0
     chains: int = 0
     archived: int = 0

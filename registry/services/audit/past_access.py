@@ -35,7 +35,7 @@ class Period:
     rights: tuple[str, ...]
     is_external: bool
     teams: tuple[str, ...]
-    """Only those of an external user, because they limit the rights."""
+    """The teams of an external user, whose rights are limited to them. Empty for other users."""
     owner: str
     """The username of whoever answered for a machine account."""
 
@@ -45,7 +45,7 @@ class Holder:
     person: Person
     periods: list[Period]
     tokens: list[Token] = field(default_factory=list)
-    """Those that could write during one of the periods."""
+    """The tokens that had write access during one of the periods."""
 
 
 @dataclass(frozen=True, slots=True)

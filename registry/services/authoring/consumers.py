@@ -124,7 +124,7 @@ class _ProviderChange:
 
 
 def _get_owner(contract: Contract) -> str | None:
-    """Webhooks are described by their caller."""
+    """Return the system that publishes the API description: the provider, or for webhooks the caller."""
     has_webhooks = any(operation.webhook for operation in contract.operations)
     return contract.consumer if has_webhooks else contract.provider
 

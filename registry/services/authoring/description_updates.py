@@ -126,7 +126,7 @@ def _load_by_name(revision: Revision) -> dict[str, Description]:
 
 
 def _refuse_lost_edits(draft: Revision, overwritten_paths: list[str], *, by: Person) -> None:
-    """Edits that were approved stay in the history. Those of the draft would be gone."""
+    """Refuse to overwrite other people's edits in a draft. Unlike approved edits, no version would keep them."""
     if not overwritten_paths or draft.state != Revision.State.DRAFT:
         return
     contributions = draft.contributions.filter(person__is_machine=False).exclude(person=by)

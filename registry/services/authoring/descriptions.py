@@ -105,7 +105,7 @@ def _is_read_differently(stored: Description, incoming: importers.Description) -
 
 
 def _drop_base_urls(document: dict[str, Any]) -> dict[str, Any]:
-    """The preview fits them to the catalog and the draft, so they differ from one import to the next."""
+    """Ignore base URLs. The preview adapts them to the catalog and the draft, so they differ between imports."""
     return document | {"contracts": [contract | {"base_urls": None} for contract in document.get("contracts", [])]}
 
 

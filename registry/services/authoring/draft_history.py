@@ -17,7 +17,7 @@ def flatten(revision: Revision) -> FlatDraft:
 
 
 def select_edits(revision: Revision) -> QuerySet[DraftEdit]:
-    """Select the edits, the newest first. Nothing leads back past a save by a release that keeps no history."""
+    """Select the edits, the newest first. Select none after a save by an older release that records no history."""
     if revision.has_lost_identities:
         return DraftEdit.objects.none()
     return DraftEdit.objects.filter(revision=revision)
@@ -39,7 +39,7 @@ def append(draft: Revision, after: FlatDraft, content_hash: str, entry: DraftEdi
 
 
 def _place_comments(draft: Revision) -> None:
-    """Comments from before the draft had identities only have a pointer."""
+    """Fill in the `place` of comments that only have a pointer, because they predate the IDs of the draft's items."""
     comments: Iterable[Thread | PendingComment] = [
         *Thread.objects.filter(revision=draft),
         *PendingComment.objects.filter(revision=draft),

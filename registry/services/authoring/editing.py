@@ -20,8 +20,9 @@ Edit = Callable[[Revision], Draft]
 def apply(integration: Integration, edit: Edit, entry: DraftEdit, *, by: Person) -> Revision:
     """Run `edit` on the newest version under the lock, so that it sees every earlier save. Return that version.
 
-    `entry` becomes the line of the history. If its key is there already, it only gets that line's answer.
-    What follows from an edit is saved with it. An edit that changes nothing starts no draft.
+    `entry` is added to the draft's history. If its key is there already, the request is a repeat: nothing is saved, and
+    `entry` gets the earlier answer. Values derived from an edit are saved with it. An edit that changes nothing starts
+    no draft.
     """
     permissions.require_writer(by, integration)
     locked_integration = locks.lock_integration(integration.pk)

@@ -24,8 +24,6 @@ RETIRED = "is retired and can't be changed"
 
 @dataclass(slots=True)
 class BulkOutcome:
-    """The result of a bulk change."""
-
     changed: int = 0
     unchanged: int = 0
     refused: list[tuple[Integration, str]] = field(default_factory=list)

@@ -1,4 +1,7 @@
-"""Finds the integration that a row of a sheet already is. The console and the API name and read some rows otherwise."""
+"""Matches the rows of a sheet with existing integrations.
+
+The slug alone isn't enough, because the console and the API name and interpret some rows differently.
+"""
 
 import itertools
 from collections.abc import Collection, Iterator
@@ -14,7 +17,7 @@ IMPORT_KINDS = ("integration.created", IMPORTED)
 
 @dataclass(slots=True)
 class Matches:
-    """All by the slug in the file."""
+    """Each dictionary is keyed by the row's slug in the file."""
 
     existing_slugs: dict[str, str] = field(default_factory=dict)
     new_slugs: dict[str, str] = field(default_factory=dict)
@@ -61,7 +64,10 @@ def has_same_sides(draft: Revision, new: NewIntegration) -> bool:
 
 
 def is_read_otherwise(draft: Revision, new: NewIntegration) -> bool:
-    """Whether only one of the two takes the row for events or files, and so has the source as its provider."""
+    """Whether the draft and the new import disagree on whether the row describes events or files.
+
+    That swaps the sides, because the provider of events and files is the row's source system.
+    """
     stored_type = draft.record.overview.type
     types = {stored_type, new.document.get("overview", {}).get("type")}
     is_one_unknown = None in types and not types.isdisjoint(TYPES_FROM_PROVIDER)
@@ -79,7 +85,11 @@ def _is_same_row(opposite: Revision, new: NewIntegration, contents: Landscape) -
 
 
 def _is_opposite_flow(draft: Revision, new: NewIntegration) -> bool:
-    """Files from A to B have the slug of a call from A to B, and the API's slug for files from B to A."""
+    """Whether the draft describes events or files between the same systems, with consumer and provider swapped.
+
+    Slugs can collide: files from A to B get the slug of a call from A to B, which the API also gives to files from B to
+    A.
+    """
     if not new.opposite_slug or not new.document.get("overview", {}).get("type") or is_read_otherwise(draft, new):
         return False
     roles = _get_roles(draft)

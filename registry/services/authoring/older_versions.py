@@ -42,7 +42,7 @@ def rate(finding: Finding, *, is_binding: bool) -> Finding:
 
 
 def join(finding: Finding, older: Finding) -> Finding:
-    """Add what an older version makes of the same finding, since its figures can be worse."""
+    """Append the message of the same finding for an older version, whose figures can be worse."""
     if older.message in finding.message:
         return finding
     return replace(finding, message=f"{finding.message} {LEAD_IN} {older.message}")

@@ -26,7 +26,7 @@ class DescriptionFile:
 def read_changed(
     revision: Revision, record: DesignRecord, files: Sequence[DescriptionFile]
 ) -> list[importers.Description]:
-    """Return those that the newest version doesn't have yet. For a new integration, `revision` is unsaved."""
+    """Return the descriptions that the newest version lacks. For a new integration, `revision` is unsaved."""
     stored = {}
     if revision.pk:
         stored = {description.name: description for description in Description.objects.for_revision(revision)}

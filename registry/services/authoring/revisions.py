@@ -179,7 +179,7 @@ def check_record(revision: Revision, record: DesignRecord) -> list[Finding]:
 
 
 def check_record_unredacted(revision: Revision, record: DesignRecord, *, reuses: bool = False) -> list[Finding]:
-    """Return the same with the details of all other integrations, for storing."""
+    """Like `check_record`, but with the details of all other integrations, for storing."""
     with scoping.lift_limits():
         findings = check(record, entries.load_catalog(record, revision.integration_id), reuses=reuses)
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
@@ -195,8 +195,9 @@ def _iter_kept_records(revision: Revision) -> Iterator[tuple[str, DesignRecord]]
 
 
 def check_record_cached(revision: Revision, record: DesignRecord) -> list[Finding]:
-    """Return the same, but reuse the findings of the last save if it stored this record. For pages that respond to a
-    save.
+    """Like `check_record`, but reuses the findings of the last save if it stored this record.
+
+    For pages that respond to a save.
     """
     saved_record, findings = revision.__dict__.get(FINDINGS_ATTRIBUTE, (None, []))
     if saved_record == record:

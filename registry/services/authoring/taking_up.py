@@ -114,7 +114,10 @@ def merge_draft(shelved: ShelvedDraft, newest: Revision, sides: Mapping[str, mer
 
 
 def list_review_losses(review: Review) -> list[Loss]:
-    """Return what a returned draft takes back. A comparison with its earlier round wouldn't show that."""
+    """Return the settings that were approved while the draft was put aside, and that it would undo.
+
+    A comparison with its earlier round wouldn't show them.
+    """
     draft = review.revision
     if draft.first_number is None or draft.based_on is None:
         return []

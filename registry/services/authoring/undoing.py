@@ -33,7 +33,7 @@ def undo(revision: Revision, *, by: Person) -> Reversal:
 
 
 def redo(revision: Revision, *, by: Person) -> Reversal:
-    """A new edit ends what can be redone."""
+    """Reverse the user's latest undo, unless they have made a new edit since."""
     own_edits = _select_own(revision, by)
     undone = own_edits.filter(kind=Kind.UNDO)
     if last_edit := own_edits.exclude(kind__in=(Kind.UNDO, Kind.REDO)).defer("changes").first():

@@ -87,7 +87,11 @@ def _complete_items(stored: Sequence[Part], visible: Sequence[Part], sent: Seque
 
 
 def _match_items(visible: Sequence[Part], sent: Sequence[Part]) -> dict[int, int]:
-    """An alert route has too few values to stay similar. In its old place, its words or its target identify it."""
+    """Map the index of each sent item to that of the item it was before.
+
+    Alert routes have too few fields to be matched by similarity. So a route in the same position also matches if its
+    condition or its target is unchanged.
+    """
     origins = match(visible, sent)
     for index, (old, new) in enumerate(zip(visible, sent, strict=False)):
         if not isinstance(old, AlertRoute) or not isinstance(new, AlertRoute):

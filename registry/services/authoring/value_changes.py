@@ -43,7 +43,7 @@ def save(
 
 
 def _set_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecord:
-    """Follow the pointer, and add the items that it names. Where it goes astray, say what there is."""
+    """Set the value at a pointer, adding missing items. An error for an unknown field lists the valid ones."""
     try:
         steps = pointers.split(pointer)
     except ValueError:

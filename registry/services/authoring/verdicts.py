@@ -204,7 +204,7 @@ def _apply_description(record: DesignRecord, old: Description, new: Description)
 
 
 def _list_edits(before: DesignRecord, expected: DesignRecord, after: DesignRecord) -> list[diff.Change]:
-    """Return the changes that people made. Not taking over a change of a description is none."""
+    """Return the changes that people made. Keeping an old value that a description changed doesn't count as one."""
     not_taken_over = {(change.kind, change.path) for change in diff.compare(expected, before)}
     changed_paths = {change.path for change in diff.compare(before, after)}
     return [

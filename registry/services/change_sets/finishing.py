@@ -12,7 +12,7 @@ from registry.services.change_sets import reading, recipes, starting
 from registry.support.errors import Conflict, NotAllowed
 
 MAX_COMPARED = 50
-"""Of the versions that were approved since. Further records remain, and the next preview compares them."""
+"""How many of the versions approved since the set's submission are compared. The next preview compares the rest."""
 
 
 @dataclass(slots=True)

@@ -40,7 +40,7 @@ class Move:
 
     @property
     def has_side_effects(self) -> bool:
-        """In the console, such a record has to be chosen on purpose."""
+        """Whether the move does more than change values. If so, the console makes the user select it explicitly."""
         return any(note.next_step is None for note in self.notes)
 
     @cached_property
@@ -130,7 +130,7 @@ def move(
 
 
 def may_withdraw(change_set: ChangeSet, by: Person) -> bool:
-    """Each record checks the right again."""
+    """Only a first check: the permission is checked again for each record."""
     return change_set.author_id == by.pk or permissions.may_edit(by)
 
 

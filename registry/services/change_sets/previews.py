@@ -68,7 +68,7 @@ def describe(
     decided: list[str],
     by: Person,
 ) -> None:
-    """Keep what was typed and chosen beside the values. `decided` names the ticked records that had doubts."""
+    """Save the preview's title, reason, justifications and selection. `decided` names ticked records with doubts."""
     _lock(change_set, by)
     validator = Validator()
     change_set.title = validator.clean_line("title", title)

@@ -56,7 +56,7 @@ def get_state(entry: ChangeSetEntry) -> str:
 
 
 def describe_departure(entry: ChangeSetEntry) -> str:
-    """Say where a version stands that went on after the set's round had ended, or return ""."""
+    """Say whether the version was resubmitted or approved outside the set after its round ended, or return ""."""
     if entry.review is None or entry.review.state in (Review.State.OPEN, Review.State.APPROVED):
         return ""
     revision = entry.review.revision

@@ -108,7 +108,7 @@ def advance(run_id: int, *, waits: bool = True) -> bool:
 
 @contextmanager
 def _act_for(run: ChangeSetRun) -> Iterator[None]:
-    """The worker logs the person's request, and hides from an external person what a request would."""
+    """Run the block as if in the user's request: with its origin for the audit log, and redacted for external users."""
     with ExitStack() as stack:
         request = origin.Origin(**run.origin, token_prefix=run.token_prefix)
         stack.callback(origin.current.reset, origin.current.set(request))

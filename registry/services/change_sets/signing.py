@@ -44,7 +44,7 @@ class WaitingRecord:
     effects: tuple[str, ...]
     new_warnings: list[tuple[str, str]]
     old_warnings: list[tuple[str, str]]
-    """The messages and justifications of those that the version in force was approved with."""
+    """The message and justification of each warning that the version in force was already approved with."""
     is_last: bool
     released_in: list[str]
 

@@ -94,7 +94,7 @@ class InstanceStatus:
 
     @property
     def shares(self) -> list[tuple[str, float, float | None]]:
-        """Its part of the shared limits of each contract: a percentage, and calls a minute if they have a rate."""
+        """The instance's share of each contract's limits: as a percentage, and in calls a minute if there is a rate."""
         shares = []
         for contract, use in self.report.shares.items():
             if self.state != "silent" and (ppm := use["share_ppm"]) is not None:

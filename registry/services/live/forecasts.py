@@ -25,7 +25,7 @@ class Forecast:
 
     @property
     def notable(self) -> list[Plan]:
-        """Those for which the changes since the version in force don't tell what happens."""
+        """The plans with effects that a comparison with the version in force doesn't show."""
         return list(filter(_is_notable, self.plans))
 
     @property

@@ -118,7 +118,10 @@ def _had_reported_failures(release: Release) -> bool:
 
 
 def _had_observed_failures(release: Release) -> bool:
-    """The same between the last two readings, where telemetry is the chosen source. The worker may miss one."""
+    """Like `_had_reported_failures`, between the last two readings of telemetry, if that is the chosen source.
+
+    A longer period is tried too, because the worker may have missed a reading.
+    """
     for length in (timedelta(minutes=2), timedelta(minutes=3)):
         by_environment = history.load_calls(release.integration_id, release.released_at - length, release.released_at)
         if calls := by_environment.get(release.environment_id):

@@ -1,4 +1,4 @@
-"""Which test result stands for each scenario and pact of a version. Results carry forward, never backward."""
+"""Chooses the test result that counts for each scenario and pact. Results carry over only to later versions."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -125,7 +125,7 @@ def _choose_all(version: Version, histories: dict[str, list[ScenarioResult]]) ->
 
 
 def _choose(history: list[ScenarioResult]) -> ScenarioResult:
-    """The latest version's result stands. Only its pass yields to a newer run of the same test on an earlier one."""
+    """Prefer the latest version's result. If it passed, a newer run of the same test on an earlier version wins."""
     chosen = history[0]
     for row in history[1:]:
         is_overtaken = chosen.reported_at > row.reported_at and chosen.tested_hash == row.tested_hash

@@ -56,7 +56,7 @@ def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
 
 @transaction.atomic
 def close(alert: Alert, *, by: Person) -> None:
-    """End an alert until it is heard of again."""
+    """End an alert by hand. It fires again if Alertmanager reports it again."""
     permissions.require_alert_handler(by)
     alert = Alert.objects.select_for_update(no_key=True).get(pk=alert.pk)
     if alert.ended_at:

@@ -16,7 +16,10 @@ COMPARED_FOR = timedelta(hours=1)
 
 
 def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> str:
-    """A breaker's state is newer than a minute's sum, which may have successes from before it opened."""
+    """Say what forcing the breaker open will do to the calls.
+
+    If it is open everywhere, the last minute's counts are left out: they may have successes from before it opened.
+    """
     effect = "All calls will fail at once, even when the provider works."
     if is_open_everywhere:
         return f"{effect} Every instance last reported its breaker as open already."

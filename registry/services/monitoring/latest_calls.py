@@ -34,7 +34,7 @@ class LatestCalls:
 
     @property
     def failing_instances(self) -> str:
-        """Name them if the others made so many good calls that this is no accident."""
+        """A sentence that names the failing instances, if the others succeeded too often for that to be chance."""
         failing = sorted(+self.failed)
         working = (+self.calls).keys() - failing
         if not failing or any(self.failed[name] < MIN_EVIDENCE for name in failing):

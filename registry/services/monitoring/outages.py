@@ -63,14 +63,14 @@ class Caller:
     reading: Reading
     consumer: System
     provider: System
-    """These two are unsaved if the catalog doesn't have them."""
+    """Like `consumer`, an unsaved object if the catalog doesn't have the system."""
     release: Release | None = None
     minutes: list[reported.Minute] = field(default_factory=list)
     opened_s: float = 0
     """Since when one of its breakers has been open, or 0."""
     latest: latest_calls.LatestCalls = field(default_factory=latest_calls.LatestCalls)
     earlier_releases: list[Release] = field(default_factory=list)
-    """Those that the failed calls may have used, unless that is only `release`."""
+    """The releases that the failed calls may have used. Empty if that is only `release`."""
     timeouts: ReportedTimeouts = field(default_factory=ReportedTimeouts)
 
     @property
@@ -173,7 +173,7 @@ class Outage:
 
     @property
     def causes(self) -> list[str]:
-        """Timeouts belong to contracts. If theirs differ, each cause begins with the contracts that have it."""
+        """Timeouts can differ by contract. If the causes differ, each begins with the names of its contracts."""
         if not any(caller.reading.cause == "cut_off" or caller.ending_own_timeout_ms for caller in self.callers):
             return [self._describe_cause(self.callers[0])]
         has_one_consumer = len({caller.consumer.slug for caller in self.callers}) == 1
@@ -391,7 +391,7 @@ def _add_earlier_releases(callers: list[Caller], history: dict[tuple[int, int], 
 
 
 def _find_used_releases(caller: Caller, releases: list[Release]) -> set[int]:
-    """Return the keys of those served in the last minute with failures, and of those that failing instances use."""
+    """Return the keys of the releases that failing instances use, or that were served in the last failing minute."""
     keys = {release.pk for release in releases if release.number in caller.latest.failing_releases}
     failing_minutes = (minute for minute in caller.minutes if is_failing_share(minute.failures, minute.calls))
     minute_s = next((minute.starts_s for minute in failing_minutes), caller.reading.starts_s)

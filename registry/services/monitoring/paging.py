@@ -43,6 +43,6 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
 
 
 def explain_doubt_in_outage(integration: Integration, outage: Outage) -> str:
-    """An alert on a service's own metric may be about its calls."""
+    """Like `explain_doubt`, for the alerts that this outage could fire. Custom alerts may be about calls too."""
     names = (CUSTOM.alert, *([REFUSED_CALLS.alert] if outage.is_refusal else FAILING_CALL_ALERTS))
     return explain_doubt(state for state in load_states(integration, outage.environment) if state.alert.name in names)

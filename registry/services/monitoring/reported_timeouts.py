@@ -43,7 +43,7 @@ class ReportedTimeouts(NamedTuple):
 
 
 def load(integration_ids: Iterable[int]) -> dict[tuple[int, int, str], ReportedTimeouts]:
-    """Return them by integration, environment and contract."""
+    """Return the reported timeouts, keyed by integration ID, environment ID and contract."""
     now = timezone.now()
     rows = sql.select(
         _TIMEOUTS,

@@ -21,7 +21,7 @@ def notify_put_aside(shelved: ShelvedDraft) -> None:
 
 
 def notify_can_return(integration: Integration) -> None:
-    """For the moment at which the integration's open version ends."""
+    """Tell the editors of drafts that were put aside that they can continue. Call this when the open version ends."""
     if integration.state == Integration.State.RETIRED:
         return
     shelved_drafts = ShelvedDraft.objects.filter(revision__integration=integration)

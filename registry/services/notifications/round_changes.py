@@ -9,7 +9,10 @@ from registry.services.notifications import review_links, sign_requests
 
 
 def describe_for_people(review: Review, people: Collection[Person]) -> dict[Person, str]:
-    """Leave out those who know no earlier round. As on the page, an answered round counts before an opened one."""
+    """Describe for each person what changed since the last round that they answered, or else opened, as the page does.
+
+    People who saw no earlier round are left out.
+    """
     if review.round == 1:
         return {}
     known_rounds = _find_opened_rounds(review) | review_links.find_answered_rounds(review)

@@ -30,7 +30,7 @@ class State(StrEnum):
     UNKNOWN = "unknown"
     PROBLEM = "problem"
     DOWN = "down"
-    """Pages fail."""
+    """The registry can't serve pages."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -240,7 +240,10 @@ class Leaving:
         }
 
     def carry_out(self, *, by: Person) -> None:
-        """Do all but the deactivation, whose end of sessions can't be taken back if a second person is needed."""
+        """Hand everything over, but don't deactivate the leaver yet.
+
+        Deactivating ends sessions, which can't be rolled back if a second person turns out to be needed.
+        """
         leaver, successor = self.leaver, self.successor
         old, own = people.get_access(leaver), people.get_access(successor)
         people.change_access(successor, replace(own, teams=own.teams | old.teams, leads=own.leads | old.leads), by=by)

@@ -20,7 +20,7 @@ State = Reorganisation.State
 
 
 class _NeedsSecondPerson(Exception):
-    """Takes back what was carried out."""
+    """Raised to roll back a reorganisation that turns out to need a second person."""
 
 
 @transaction.atomic

@@ -1,4 +1,4 @@
-"""Carries a confirmed reorganisation out, and asks the real permissions before and after."""
+"""Carries out a confirmed reorganisation, and compares people's actual permissions before and after."""
 
 from dataclasses import dataclass
 
@@ -36,7 +36,7 @@ class RightChange:
 
 
 def carry_out(change: Change, *, by: Person) -> dict[Person, list[RightChange]]:
-    """Return everybody in its teams, with what they have gained and lost. A leaver's account stays active."""
+    """Return the rights that each affected person has gained and lost. A leaver's account stays active."""
     integrations = lock(change)
     is_concerned = Q(memberships__team__in=list(change.select_teams()))
     if isinstance(change, Leaving):
@@ -53,7 +53,7 @@ def carry_out(change: Change, *, by: Person) -> dict[Person, list[RightChange]]:
 
 
 def lets_read_messages(changes: dict[Person, list[RightChange]], requester: Person) -> bool:
-    """Whether the requester, or one of their machine accounts, has gained that right."""
+    """Whether the requester, or one of their machine accounts, has gained the right to read dead letters."""
     for person, own_changes in changes.items():
         is_reader = any(change.is_gain and change.right == READ_MESSAGES for change in own_changes)
         if is_reader and requester.pk in (person.pk, person.owner_id):

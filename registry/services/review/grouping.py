@@ -75,7 +75,7 @@ def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Pr
 
 
 def follow(new_round: Review) -> None:
-    """Keep a record in its set if the new round asks its signers for the same as the set's own round."""
+    """Keep a record in its change set if the new round has the same content and dispute as the set's round."""
     entries = ChangeSetEntry.objects.filter(
         review__revision=new_round.revision_id,
         review__content_hash=new_round.content_hash,

@@ -60,8 +60,9 @@ def send(revision: Revision, *, by: Person) -> int:
 
 
 def hand_back(revision: Revision) -> None:
-    """Move the comments that an approval has overtaken into notices to their writers. Nobody else may read them, and an
-    approved version takes no more comments.
+    """Return unsent comments to their writers as notices, once the version is approved.
+
+    Nobody else may read them, and an approved version takes no more comments.
     """
     pending_comments = PendingComment.objects.filter(revision=revision)
     comments_by_writer: defaultdict[Person, list[PendingComment]] = defaultdict(list)

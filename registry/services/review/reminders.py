@@ -87,7 +87,7 @@ def remind_now(review: Review, *, by: Person) -> list[Person]:
 
 
 def select_recent_reminders() -> QuerySet[Nudge]:
-    """Each of these keeps people from sending another for its review."""
+    """Select the manual reminders of the last 24 hours. Each blocks further manual reminders for its review."""
     return Nudge.objects.filter(kind=Nudge.Kind.MANUAL, at__gt=timezone.now() - timedelta(hours=24))
 
 

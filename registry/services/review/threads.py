@@ -166,7 +166,7 @@ def _add_comment(thread: Thread, text: str, proposal: Any, *, by: Person, at: da
 
 
 def mask_path(path: str) -> str:
-    """A pointer has the names of items. The subject is still found by its place."""
+    """Mask secrets in the item names of a pointer. A comment's subject is still found by its `place`."""
     return secret_text.mask_unfinished(path, "secret-removed")[:MAX_PATH_LENGTH]
 
 

@@ -80,7 +80,7 @@ def _clean_text(text: str) -> str:
 
 
 def _forget_words(text: str) -> None:
-    """The search would go on suggesting the words, and those of their beginnings that an autosave caught."""
+    """Stop the search from suggesting the text's words, and the half-typed ones that an autosave indexed."""
     beginnings = set[str]()
     for word in words.extract_dictionary_words(words.build_vector("", [text])):
         beginnings.update(word[:length] for length in range(1, len(word) + 1))

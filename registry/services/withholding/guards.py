@@ -41,7 +41,10 @@ def _refuse(fields: Iterable[tuple[str, object]]) -> None:
 
 
 def require_readable(review: Review, base: Revision | None) -> None:
-    """A record holds no withheld text, but a page can make some of a number, and its files may have some."""
+    """Refuse to sign a change of which a part would be masked.
+
+    The record itself has no withheld text, but a formatted number can match some, and its files may contain some.
+    """
     withheld_texts = withholding.list_texts()
     if not withheld_texts:
         return

@@ -120,7 +120,7 @@ def _goes_back(state: State, step: Step) -> bool:
 
 
 def _load_absorbed(keys: set[Key]) -> dict[Key, list[Override]]:
-    """Return the overrides that a new version ended. Whether it took their values is for the plan to find out."""
+    """Return the overrides that a new version ended early. The plan checks if that version adopted their values."""
     rows = Override.objects.filter(
         integration__in={integration for integration, _ in keys},
         environment__in={environment for _, environment in keys},

@@ -145,7 +145,10 @@ def describe_override_end(plan: Plan) -> str:
 
 
 def _may_be_cut_short(plan: Plan) -> bool:
-    """While its form is empty, an override has no values that could be fitted to the scheduled version."""
+    """Whether a scheduled release is due before the end of an override whose form is still empty.
+
+    Without values, it is unknown whether the override fits the scheduled version.
+    """
     override, schedule = plan.after.override, plan.after.schedule
     return bool(override and schedule and plan.after.patch is None and schedule.due_at < override.expires_at)
 

@@ -70,7 +70,7 @@ def require_served_before(state: State, revision: Revision, environment: Environ
 
 
 def find_schedule_obstacle(state: State, environment: Environment, *, is_due: bool = False) -> Obstacle | None:
-    """Return why the environment's schedule would be refused. A passing obstacle can be gone when it is due."""
+    """Return why the environment's schedule would be refused. A temporary obstacle may be gone when it is due."""
     current = state.environments[environment.pk]
     if current.schedule is None:
         return None

@@ -72,11 +72,11 @@ class Plan:
     """The instances that use each contract that the version drops."""
     excluded_instances: list[str] = field(default_factory=list)
     schedule_obstacle: str = ""
-    """Why the schedule that waits afterwards can't run at the moment."""
+    """Why the scheduled release that is pending after this step would be refused at the moment."""
     when_due: "Plan | None" = None
     """What a new schedule would do if it were due now."""
     later_endings: list[Ending] = field(default_factory=list)
-    """What the schedule that waits afterwards ends before its time."""
+    """The override or rollout that the pending scheduled release would end early."""
     remnants: list[Remnant] = field(default_factory=list)
     """What other environments keep of the versions that this step withdraws."""
     reverted_overrides: list[Override] = field(default_factory=list)
@@ -104,13 +104,13 @@ class Plan:
 
     @cached_property
     def changes(self) -> list[SettingChange]:
-        """From the served version to the step's, both without an override."""
+        """The settings that differ between the served version and the step's version, ignoring overrides."""
         served = self.before.revision.record if self.before.revision else DesignRecord()
         return compare_settings(compile_settings(served, self.environment.slug), self.designed_settings)
 
     @cached_property
     def overridden(self) -> list[SettingChange]:
-        """From the values of the running override to those of another version."""
+        """The overridden settings for which the step's version has another value. Empty if it is already served."""
         before = self.before
         if before.revision is None or before.patch is None or before.revision == self.revision:
             return []
@@ -130,7 +130,7 @@ class Plan:
 
     @property
     def is_behind(self) -> bool:
-        """Whether the environment lacks the newest approved version. One that nothing was promoted to yet doesn't."""
+        """Whether the environment lacks the newest approved version. False while it awaits its first promotion."""
         in_force_id = self.state.integration.in_force_id
         if self.before.revision:
             return self.before.revision.pk != in_force_id

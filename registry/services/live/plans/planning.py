@@ -47,7 +47,7 @@ def plan_release(state: State, step: Step, now: datetime) -> Plan:
 
 
 def plan_waiting_schedule(state: State, environment: Environment) -> list[Ending]:
-    """Return what the schedule ends before its time if it runs. An obstacle of today may be gone by then."""
+    """Return what the pending schedule would end early. Its obstacles are ignored, since they may be gone by then."""
     current = state.environments[environment.pk]
     schedule, override, rollout = current.schedule, current.override, current.rollout
     ends_at = override.expires_at if override else rollout and rollout.due_at

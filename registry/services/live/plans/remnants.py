@@ -24,7 +24,10 @@ class Remnant:
 
 
 def iter_remnants(origin: EnvironmentState, rollback: Rollback, holder: EnvironmentState) -> Iterator[Remnant]:
-    """Values are compared as the holder serves them, so another environment's own value doesn't count."""
+    """Yield where `holder` serves, rolls out or has scheduled what was rolled back in `origin`.
+
+    Settings are compiled for `holder`, so a value that only applies to another environment doesn't count.
+    """
     if origin.revision is None or origin.environment == holder.environment:
         return
     revisions: dict[RemnantKind, Revision | None] = {
@@ -42,7 +45,7 @@ def iter_remnants(origin: EnvironmentState, rollback: Rollback, holder: Environm
 
 
 def list_standing_remnants(state: State, holder: EnvironmentState) -> list[Remnant]:
-    """Return what this environment still has of the others' rollbacks, one of each kind."""
+    """Return where this environment still has what was rolled back in others, at most one remnant of each kind."""
     by_kind: dict[RemnantKind, Remnant] = {}
     for origin in state.environments.values():
         for rollback in list_standing_rollbacks(origin):

@@ -93,7 +93,10 @@ def list_lost_urls(current: EnvironmentState, revision: Revision) -> list[str]:
 
 
 def list_reverted_overrides(current: EnvironmentState, revision: Revision) -> list[Override]:
-    """An override's values are in force as long as it would change nothing."""
+    """Return the ended overrides whose values the served version has, and the older `revision` lacks.
+
+    A version has an override's values if applying the override to it would change nothing.
+    """
     if current.revision is None or current.revision.number <= revision.number:
         return []
     reverted = []

@@ -47,7 +47,9 @@ class EnvironmentState:
     rollbacks: tuple[Rollback, ...] = ()
     callers: tuple[Caller, ...] = ()
     absorbed_overrides: tuple[Override, ...] = ()
-    """Those that ended because a version had their values. They are only loaded for a step to an older version."""
+    """The overrides that a new version ended, perhaps by adopting their values. Only loaded for a step to an older
+    version.
+    """
 
 
 @dataclass(frozen=True, slots=True)

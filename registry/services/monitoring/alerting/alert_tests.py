@@ -1,4 +1,4 @@
-"""Test alerts. One is a metric of the registry, so it passes the scrape, the rules and the routes like any other."""
+"""Test alerts. Each is exposed as a metric of the registry, so it is scraped, evaluated and routed like a real one."""
 
 import secrets
 from dataclasses import dataclass

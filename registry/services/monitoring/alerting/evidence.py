@@ -58,7 +58,7 @@ def load_servers(environment: Environment) -> Servers:
 
 
 def list_answering(environment: Environment | None, connected: Collection[Environment]) -> list[Environment]:
-    """Return the environment itself and then production, as far as they are connected."""
+    """Return the connected environments whose servers are asked: this environment first, then production."""
     candidates = [place for place in connected if place == environment or place.is_production]
     return sorted(candidates, key=lambda place: (place != environment, place.distance))
 

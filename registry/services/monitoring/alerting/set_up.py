@@ -12,7 +12,7 @@ from registry.services.monitoring.alerting.states import explain_unread
 
 @dataclass(frozen=True, slots=True)
 class Sign:
-    """Something that the registry has seen work, or not yet."""
+    """One part of the set-up, and whether the registry has seen it work."""
 
     is_seen: bool
     text: str

@@ -1,4 +1,4 @@
-"""Compares what fails now with what was announced. Only news costs more than a fixed number of queries."""
+"""Compares what fails now with what was announced. Without anything to announce, the number of queries is fixed."""
 
 from collections import defaultdict
 from collections.abc import Iterator

@@ -9,12 +9,13 @@ from registry.services.monitoring.disruptions.signs import Kind, Sign, State
 CALM_MINUTES = 15
 DORMANT_AFTER = timedelta(hours=1)
 JOINS_WITHIN = timedelta(hours=6)
-"""A contract that stays broken must not hide its provider's next outage."""
+"""For how long new failures join an outage. Limited, so that a contract that stays broken can't hide the next outage.
+"""
 
 
 @dataclass(eq=False, slots=True)
 class Course:
-    """A stored disruption with its newest sign."""
+    """A stored disruption, with the current state of its subject in `sign`."""
 
     kind: Kind
     sign: Sign

@@ -14,7 +14,7 @@ class State(Enum):
     IDLE = auto()
     """It is watched, but nothing happened that could have failed."""
     UNCLEAR = auto()
-    """Its data is missing, or has too many failures to be calm."""
+    """Data is missing, or there are too many failures to count as healthy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +49,7 @@ class Kind:
     title: str
     failure_kind: str
     recovery_kind: str = ""
-    """The kinds of its notifications and events. Without this one, its end isn't told."""
+    """The kind of the notification and event for a recovery. If empty, recoveries aren't announced."""
     records_events: bool = True
     forgotten_after: timedelta = timedelta(days=1)
     """Without a failure for this long, the next one is news even if no recovery was seen."""

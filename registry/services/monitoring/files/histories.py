@@ -33,7 +33,7 @@ _FIRST_ARRIVALS = """
 
 
 def load_histories(all_terms: Sequence[Terms], now: datetime) -> list[FileHistory]:
-    """Return one for each, in the same order."""
+    """Return one history for each entry of `all_terms`, in the same order."""
     if not all_terms:
         return []
     histories, deadlines = [], []
@@ -57,7 +57,7 @@ def load_histories(all_terms: Sequence[Terms], now: datetime) -> list[FileHistor
 
 
 def _write_terms(all_terms: Sequence[Terms]) -> str:
-    """Versions with the same deadline and schedule contain the fragment."""
+    """Return the terms as JSON for `_FEEDS`, which uses `fragment` to find versions with this deadline and schedule."""
     rows = []
     for place, terms in enumerate(all_terms):
         contract = {"name": terms.contract, "definition": {"schedule": terms.schedule, "deadline": terms.deadline}}

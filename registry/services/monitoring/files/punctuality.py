@@ -78,7 +78,10 @@ class FileHistory:
         return bool(self.reported_since or self.listed_since)
 
     def judge(self, due_at: datetime, arrival: Arrival | None, now: datetime) -> DueFile:
-        """Silence only means a missing file once a job has reported, or if the folder was listed before and after."""
+        """Judge one deadline. A file only counts as missing if its arrival would have been noticed.
+
+        That needs a job that had reported before, or listings of the folder before and after the deadline.
+        """
         is_reported = self.reported_since and self.reported_since <= due_at
         is_listed = self.listed_since and self.listed_at and self.listed_since <= due_at <= self.listed_at
         if arrival:

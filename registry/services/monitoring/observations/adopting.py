@@ -49,7 +49,7 @@ def find_selected(keys: Collection[int]) -> tuple[list[Observation], int]:
 
 
 def _find_successor(entry: Observation) -> Observation | None:
-    """The next comparison replaces an entry once one of its names has become a system."""
+    """Find the entry that replaced this one after one of its unknown names was added as a system."""
     slugs = dict(System.objects.filter(name__in=entry.unknown_names).values_list("name", "slug"))
     consumer, provider = (slugs.get(name, name) for name in (entry.consumer, entry.provider))
     return Observation.objects.current().filter(state=entry.state, consumer=consumer, provider=provider).first()

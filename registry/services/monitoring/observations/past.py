@@ -13,7 +13,10 @@ from registry.services.validation import truncate
 from registry.telemetry.current import WINDOW_S
 
 HOURS_AGO = (*range(174, 24, -6), *range(24, -1, -1))
-"""The edges of the steps: six hours each, and single hours for the last day. Silence needs a step more than a week."""
+"""The boundaries of the steps: six hours each, and single hours for the last day.
+
+They reach one step beyond a week, so that a whole week without calls can be proved.
+"""
 STEPS = list(pairwise(HOURS_AGO))
 MAX_RUN_S = 15
 

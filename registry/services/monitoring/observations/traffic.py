@@ -28,7 +28,7 @@ class Traffic:
     pairs: list[ObservedPair] = field(default_factory=list)
     """The pairs of caller and provider from all sources."""
     sources: list[str] = field(default_factory=list)
-    """Those that the calls are counted from, and then one that only adds the latency."""
+    """The sources that the calls are counted from, followed by any source that only adds the latency."""
     exact_sources: list[str] = field(default_factory=list)
     """The sources whose counts may block a release or fire an alert."""
     summary: Summary = field(default_factory=Summary)

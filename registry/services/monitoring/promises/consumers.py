@@ -21,7 +21,7 @@ def check_deduplication(record: DesignRecord, evidence: Evidence, now: datetime)
 
 
 def _check_group(topic: str, group: str, evidence: Evidence) -> Promise:
-    """An empty group stands for any, because the record names none."""
+    """`group` is empty if the record names no consumer group. The reports of all groups count then."""
     subject = f"Group {group}" if group else "The consumer"
     promise = partial(Promise, Kind.DEDUPLICATION, "deduplication", f"{subject} skips duplicates of {topic}")
     details = Step("See the messages", f"{evidence.build_path('integration')}#messages")

@@ -70,7 +70,7 @@ class Evidence:
 
 
 def load_evidence(integrations: Iterable[Integration], environment: Environment) -> dict[int, Evidence]:
-    """Return it by the ID of each integration that the environment serves."""
+    """Return the evidence for each integration that the environment serves, by the integration's ID."""
     by_id = {release.integration_id: Evidence(release) for release in _load_releases(integrations, environment)}
     if by_id:
         for add in (_add_instances, _add_calls, _add_alerts, _add_tests, _add_files, _add_topics):
@@ -79,7 +79,7 @@ def load_evidence(integrations: Iterable[Integration], environment: Environment)
 
 
 def _load_releases(integrations: Iterable[Integration], environment: Environment) -> list[Release]:
-    """A page has usually parsed the served version already."""
+    """Load the releases in force. Reuses `integration.in_force`, whose record a page has usually parsed already."""
     by_id = {
         integration.pk: integration for integration in integrations if integration.state != Integration.State.RETIRED
     }

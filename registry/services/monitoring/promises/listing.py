@@ -1,4 +1,4 @@
-"""The one answer to whether what was signed is in force."""
+"""Runs all checks of whether the promises of a signed record hold."""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -24,7 +24,7 @@ CHECKS = (
     topics.check_topics,
 )
 INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
-"""External people can't read all their evidence, so its absence would pass for a gap."""
+"""Hidden from external users. They can't read all the evidence, so these promises would wrongly appear unmet."""
 PLURALS = {
     Kind.FILE: ("files", "arrived in time"),
     Kind.ALERT: ("alerts", "are loaded and routed as signed"),
@@ -38,7 +38,7 @@ PLURALS = {
 
 
 def check_promises(record: DesignRecord, evidence: Evidence, now: datetime) -> list[Promise]:
-    """Return what the record states, the worst first. It reads neither the database nor the clock."""
+    """Return the record's promises with their states, the worst first. Reads neither the database nor the clock."""
     promises: list[Promise] = []
     for check in CHECKS:
         promises += check(record, evidence, now)
@@ -51,7 +51,7 @@ def list_visible(evidence: Evidence, by: Person) -> list[Promise]:
 
 
 def fold(promises: Iterable[Promise]) -> list[Promise]:
-    """Make one line of the promises of a kind that hold, and one of those with the same gap."""
+    """Merge the promises of a kind into one line if they hold, or if they have the same gap."""
     groups = defaultdict(list)
     for promise in promises:
         gap = None if promise.state == State.HOLDS else (promise.evidence, promise.step)

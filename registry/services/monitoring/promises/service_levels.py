@@ -64,7 +64,10 @@ def _judge(name: str, level: Decimal, evidence: Evidence, achievement: Achieveme
 
 
 def _judge_latency(level_ms: float, evidence: Evidence, achievement: Achievement) -> tuple[State, str]:
-    """Only whole buckets prove anything. Those of telemetry are compared where they are read."""
+    """Judge the p99 by the bounds of its histogram bucket, because a value within a bucket is only an estimate.
+
+    Telemetry has other buckets. They are compared when they are read, and a breach arrives in `evidence.differences`.
+    """
     for difference in evidence.differences:
         if difference.kind == "latency":
             return State.FAILS, f"{difference.title}: {difference.observed}"

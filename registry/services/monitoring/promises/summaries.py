@@ -1,4 +1,6 @@
-"""Stores the answer for production, because checking every record would make *Problems* slower with each new one."""
+"""Stores which promises don't hold in production. Checking on each request would make *Problems* slower with each new
+record.
+"""
 
 from django.db.models import F
 from django.utils import timezone

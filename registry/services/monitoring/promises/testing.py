@@ -34,7 +34,10 @@ def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: dateti
 
 
 def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
-    """In production, any test on a schedule is one. Elsewhere, that may be a nightly run of CI."""
+    """Whether the record promises synthetic checks in this environment.
+
+    In production, any scheduled test counts. Elsewhere it may be a nightly CI run, so its purpose must say "synthetic".
+    """
     for entry in record.testing.environments:
         if entry.name == environment.slug:
             is_scheduled = environment.is_production and entry.trigger == get_trigger(record, environment.slug)
