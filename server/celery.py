@@ -22,7 +22,7 @@ app.steps["worker"].update((Heartbeat, StandIns))
 
 @worker_init.connect  # type: ignore[untyped-decorator]
 def make_room(**_: object) -> None:
-    """A worker can't connect to a full Valkey."""
+    """Drop the oldest tasks, because a worker can't connect to a Valkey that is out of memory."""
     queues.drop_oldest_tasks()
 
 

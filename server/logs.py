@@ -36,7 +36,7 @@ class JsonLine(logging.Formatter):
 
 
 def _writes_to_journal() -> bool:
-    """A child whose output is redirected inherits the variable too, so it has to name this stream."""
+    """Whether stderr is systemd's journal. JOURNAL_STREAM alone is no proof, since a redirected child inherits it."""
     journal = os.environ.get("JOURNAL_STREAM")
     if not journal:
         return False

@@ -9,4 +9,4 @@ _IMPORT = (r'(?m)^(?P<matched>(?P<start>import [^";]*)"(?P<url>\.[^"]+)";)', '%(
 class Storage(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
     patterns = (*CompressedManifestStaticFilesStorage.patterns, ("js/*.js", (_IMPORT,)))
     max_post_process_passes = 20
-    """Each link in the longest chain of imports can take one."""
+    """Hashing can take one pass for each level of the longest chain of imports."""

@@ -93,7 +93,10 @@ def _is_waiting(request: Any) -> bool:
 
 
 def _is_asleep(pid: int) -> bool:
-    """A process that computes, or waits for the processor, gains nothing from another one. Only Linux tells."""
+    """Whether the process is sleeping. If it is busy or waits for the processor, another process wouldn't help.
+
+    Only Linux reports this. Elsewhere, the process is assumed to sleep.
+    """
     try:
         return b"State:\tS" in Path(f"/proc/{pid}/status").read_bytes()
     except OSError:

@@ -73,7 +73,7 @@ def advance_totals(
 
 
 def _note_timeouts(totals: dict[str, Any], addition: Addition, now_s: int) -> None:
-    """Keep in the totals how the latest failures came about, until a report has newer ones."""
+    """Record in `totals` whether timeouts caused the latest failures. This stays until a report has new failures."""
     _, failures, retries, _, timeouts = addition.growth[:5]
     own_timeouts = addition.whole_growth[_WHOLE_COUNTS.index("own_timeouts")]
     if failures:
@@ -116,7 +116,7 @@ def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
 
 
 def _count_recent_attempts(addition: Addition, interval_s: int) -> float:
-    """A report that was held up has the calls of several minutes, which must not look like a burst."""
+    """Count a report's attempts. A delayed one covers minutes, and is scaled down so it doesn't look like a burst."""
     calls, _, retries = addition.growth[:3]
     share = min(interval_s, 60) / addition.elapsed_s if addition.elapsed_s > 60 else 1
     return share * (calls + retries)

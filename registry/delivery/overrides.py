@@ -141,7 +141,7 @@ def _patch_policy(policy: dict[str, Any], parts: Patch) -> None:
 
 
 def _lower_retries_of_operations(policy: dict[str, Any], max_retries: Any) -> None:
-    """Whoever takes retries away to relieve a provider means those of every operation."""
+    """Cap each operation's retries too, because lowering a contract's retries is meant to relieve the provider."""
     if type(max_retries) is not int or not 0 <= max_retries <= policy.get("retry", {}).get("max_retries", 0):
         return
     for operation in policy.get("operations", ()):

@@ -238,7 +238,7 @@ def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interva
 
 
 def _add_calls(cursor: Any, batch: Batch, reporters: list[unserved_store.Reporter]) -> None:
-    """A contract that no released design has is a name without settings too."""
+    """Store the batch's calls. Those of a contract that no released design has count as calls without settings."""
     unserved = unserved_store.advance(cursor, reporters, batch.now)
     for key in totals.add(cursor, batch.additions, batch.now, batch.interval_s):
         _, environment_id, contract = key

@@ -71,7 +71,7 @@ class Counters:
     """
     attempts: int = 0
     failed_attempts: int = 0
-    """Both are 0 if the SDK doesn't report them."""
+    """This and `attempts` are 0 if the SDK doesn't report them."""
     whole_calls: WholeCalls | None = None
     refused: int | None = None
     """Calls answered with 401, 403 or 429. None if the SDK doesn't count them."""
@@ -174,7 +174,11 @@ def merge_totals(counters: Counters, stored: Mapping[str, Any]) -> dict[str, Any
 
 
 def compute_growth(before: Mapping[str, Any], totals: Mapping[str, Any], *, is_fresh: bool) -> Growth:
-    """Return the increase of a contract's totals. Unless `is_fresh`, durations that arrive late may be known ones."""
+    """Return the increase of a contract's totals.
+
+    If the earlier totals have no durations, the reported ones only count for a recently started process (`is_fresh`).
+    Those of an older process may have been counted before.
+    """
     latency = totals.get("latency", [])
     old_latency = before.get("latency") or ([0] * len(latency) if is_fresh or not before else latency)
     counts = [totals[key] - _read_total(before, key) for key in TOTALS]

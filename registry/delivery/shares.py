@@ -29,7 +29,7 @@ REPORTS_PER_SECOND = 50
 GRACE_AFTER_OUTAGE_S = 90
 """SDKs need up to a minute to report again after an outage, and use their shares meanwhile."""
 GRACE_PER_SILENT_SECOND = 6
-"""After a short outage they are back sooner."""
+"""Seconds of grace for each second of an outage, because SDKs report again sooner after a short one."""
 QUOTA_RESERVE = 0.02
 """This part of the remaining quota is only given out in small pieces, so that a new instance always gets some."""
 QUOTA_PIECES = 20
@@ -107,7 +107,7 @@ class Ledger:
     grants: dict[str, int] = field(default_factory=dict)
     recent_demand: dict[int, float] = field(default_factory=dict)
     recent_calls: dict[int, float] = field(default_factory=dict)
-    """Both by second, for the last minute."""
+    """Like `recent_demand`, this is keyed by second and covers the last minute."""
     awaited: list[str] = field(default_factory=list)
     """The holders that haven't reported since an outage."""
 

@@ -59,9 +59,9 @@ class ActionRow:
     integration_slug: str = ""
     team_slug: str = ""
     system_slugs: frozenset[str] = frozenset()
-    """These three say whom it concerns, if `url` isn't a page of an integration."""
+    """With `integration_slug` and `team_slug`, says whom the row concerns if `url` isn't a page of an integration."""
     aside: str = ""
-    """What an older live version makes of the finding."""
+    """The finding's text for older versions that are still live."""
 
     @property
     def is_outage(self) -> bool:
@@ -78,7 +78,7 @@ class Task(ActionRow):
 
     kind: TaskKind
     subject_id: int | str = ""
-    """Tells it from other tasks of its kind, where `url` doesn't."""
+    """Distinguishes tasks of the same kind that have the same `url`."""
 
     @property
     def key(self) -> str:

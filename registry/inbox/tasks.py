@@ -47,7 +47,7 @@ def merge_rows(tasks: Iterable[ActionRow]) -> list[ActionRow]:
 
 
 def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
-    """Add the other task's text. A link to a thread is taken, except where the work begins at the top."""
+    """Append the other task's text. Use its link to a thread, unless `first` has an anchor or `begins_at_top`."""
     detail = f"{other.detail} " if "#thread" in other.url else ""
     url = first.url
     if "#thread" in other.url and "#" not in url and not first.begins_at_top:

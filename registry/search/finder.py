@@ -177,7 +177,10 @@ class SearchResults:
 
 
 def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND, with_queues: bool = False) -> SearchResults:
-    """Return the results that this user may see. Programs expect each topic to be in a record, and a queue isn't."""
+    """Return the results that this user may see.
+
+    Connected queues are only found `with_queues`, because API clients expect each topic to belong to a record.
+    """
     if question.asks_nothing or not permissions.may_read(by):
         return SearchResults(question)
     limit = MAX_OF_ONE_KIND if len(question.kinds) == 1 else per_kind

@@ -135,7 +135,7 @@ def build_rows(name: str, slug: str, record: DesignRecord, new_teams: Iterable[s
 def _build_contract_rows(
     contract: Contract, index: int, pointer: str, context: str, marks: tuple[str, ...]
 ) -> tuple[Row, ...]:
-    """Remembered, because an edit leaves most contracts as they were."""
+    """Return the search entries of one contract. Cached, because an edit leaves most contracts unchanged."""
     contract = secret_text.change_texts(contract, secret_text.mask_unfinished)
     place = RecordNode.from_record(DesignRecord())["contracts"].build_row(contract, index)
     place.item_step = pointer.removeprefix("contracts")

@@ -17,7 +17,7 @@ Row = TypeVar("Row")
 class Omissions:
     extra_rows: int = 0
     nouns: set[str] = field(default_factory=set)
-    """What the answer doesn't list in full, and hasn't said so yet."""
+    """The plural nouns of the truncated lists that the response hasn't mentioned yet."""
 
     @property
     def next_step(self) -> int | None:
@@ -42,7 +42,7 @@ def get_omissions() -> Omissions:
 
 
 def widen(limit: int) -> int:
-    """Add the rows that the reader has asked for."""
+    """Return the limit plus the extra rows that the reader has asked for."""
     return limit + get_omissions().extra_rows
 
 

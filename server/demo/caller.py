@@ -14,7 +14,7 @@ from registry.demo.services import Traffic, compute_rate
 class Outcome(NamedTuple):
     on_panel: str
     in_terminal: str
-    """The words that the consumers in Java and Node.js use too."""
+    """The outcome as it is printed, in the same words as the Java and Node.js consumers use."""
 
 
 class Caller:

@@ -99,7 +99,7 @@ def _reads_all_messages(person: Person) -> Q:
 
 
 def select_readable_letters(person: Person) -> QuerySet[DeadLetter]:
-    """Select the dead letters that the user may read. Each names its reader, so that it isn't checked again."""
+    """Select the dead letters that the user may read. `checked_reader_id` marks them, so they aren't checked again."""
     letters = DeadLetter.objects.filter(source__in=select_readable_sources(person))
     return letters.annotate(checked_reader_id=Value(person.pk))
 
@@ -139,7 +139,7 @@ def may_edit(person: Person, integration: Integration | None = None) -> bool:
 
 
 def _is_open_to(person: Person) -> Q:
-    """Whether access is not strict. For external users it always is."""
+    """Return the condition that strict mode is off. External users are always subject to strict mode."""
     return Q(pk__in=[]) if person.is_external else Q(Exists(AccessPolicy.objects.filter(is_strict=False)))
 
 
@@ -168,7 +168,10 @@ def may_release(person: Person) -> bool:
 
 
 def may_release_integration(person: Person, integration: Integration) -> bool:
-    """A request only finds what its user sees. Work that runs later has to ask."""
+    """Like `may_release`, but also checks that the user sees the integration.
+
+    A request only reads visible rows anyway. Background work has no such limit.
+    """
     return may_release(person) and may_act_on(person, integration)
 
 
@@ -222,7 +225,7 @@ def may_control_redrive(person: Person, job: RedriveJob) -> bool:
 
 
 def may_cancel_redrive(person: Person, job: RedriveJob) -> bool:
-    """Administrators may once its requester has lost the right."""
+    """Administrators may also cancel a redrive, but only once its requester may no longer control it."""
     if may_redrive(person) or may_approve_redrive(person, job):
         return True
     return may_manage_people(person) and not may_control_redrive(job.requested_by, job)
@@ -281,7 +284,10 @@ def may_look(person: Person, owner: Integration | Team) -> bool:
 
 
 def may_confirm_destination(person: Person, destination: SourceDestination) -> bool:
-    """Whether the user may confirm a destination that someone else set: who may set one, is on call or an approver."""
+    """Whether the user may confirm a destination that someone else set.
+
+    Approvers, people on call and those who manage the source may, unless they are external.
+    """
     if not _is_second_person(person, destination.proposed_by_id) or person.is_external:
         return False
     return has_permission(person, "approve_revision") or may_look(person, destination.source.owner)
@@ -370,7 +376,7 @@ def may_revise(person: Person, review: Review) -> bool:
 
 
 def may_withdraw(person: Person, review: Review) -> bool:
-    """Administrators may once its author has lost access."""
+    """Administrators may also withdraw a review, but only once its author has lost access."""
     if may_revise(person, review):
         return True
     return may_manage_people(person) and not may_act_on(review.submitted_by, review.integration)

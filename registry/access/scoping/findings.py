@@ -26,7 +26,7 @@ def redact(findings: list[Finding]) -> list[Finding]:
 
 
 def redact_stored(findings: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Return the same for the findings that are stored with a review."""
+    """Like `redact`, for the findings that are stored with a review."""
     hidden = _find_hidden_slugs(other["integration"] for finding in findings for other in finding.get("others", ()))
     return [
         finding | {"message": MESSAGE, "mend": FIX, "others": []}
@@ -37,7 +37,10 @@ def redact_stored(findings: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def _is_hidden(others: list[str], hidden: set[str]) -> bool:
-    """A list of the maximum length may have been cut, while the message also describes the rest."""
+    """Whether a finding may mention an integration that the user can't see.
+
+    `others` is truncated at MAX_OTHERS, but the finding's message also describes the omitted integrations.
+    """
     return not hidden.isdisjoint(others) or (len(others) >= MAX_OTHERS and get_restricted_user() is not None)
 
 

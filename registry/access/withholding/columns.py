@@ -15,7 +15,7 @@ from registry.design.writing.secret_changes import is_valid_at
 from registry.formats.zip_files import write_zip
 
 LOG_COLUMNS = frozenset({"data", "changes"})
-"""Those of the audit log and of a draft's history, which can have only the beginning of a text."""
+"""The columns of the audit log and of a draft's history. They may contain only the beginning of a withheld text."""
 FILE_COLUMNS = frozenset({"content", "body"})
 ZIP_SIGNATURE = b"PK\x03\x04"
 MAX_UNPACKED_BYTES = 50_000_000
@@ -72,7 +72,7 @@ class _Masker:
         return self.withheld.replace(name, self.withheld.marker)
 
     def mask_record(self, plain: Any, place: str = "") -> Any:
-        """Each value gets the most telling marker that its field accepts, or is left out."""
+        """Replace withheld text by the most informative marker that is valid for its field, or else clear the field."""
         if isinstance(plain, dict):
             return {name: self.mask_record(inner, addresses.join(place, name)) for name, inner in plain.items()}
         if isinstance(plain, list) and plain and isinstance(plain[0], dict):

@@ -24,7 +24,7 @@ _current: ContextVar["Reading | None"] = ContextVar("reading", default=None)
 
 
 class Reading:
-    """What one request must not show. That is nothing until `admit` is called."""
+    """The withheld texts that one request must hide. There are none until `admit` is called."""
 
     def __init__(self, *, masks_rows: bool) -> None:
         self.masks_rows = masks_rows
