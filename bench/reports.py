@@ -23,7 +23,7 @@ from server.launching.ports import find_free_port
 
 INTERVAL_S = 30
 SMALL_INSTANCES, SMALL_RATE = 1_000, 167
-"""The rate is that of 5,000 instances."""
+"""The rate, in reports per second, is what 5,000 instances would send."""
 STARTED_AT = datetime.now(UTC).isoformat()
 
 

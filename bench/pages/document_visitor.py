@@ -20,7 +20,7 @@ SCRIPT = {"HX-Request": "true"}
 
 
 class DraftPage:
-    """A draft of its own, as a browser has it. Each method returns the bytes that were sent and received."""
+    """Creates a draft, and requests it as a browser would. Each method returns the bytes sent and received."""
 
     def __init__(self, size: str) -> None:
         ann = Person.objects.get(username="ann")

@@ -55,7 +55,7 @@ ANNS_INTEGRATIONS = 40
 first team.
 """
 STATES = {16: ("approved", "draft"), 17: ("approved", "draft"), 18: ("in_review",), 19: ("draft",)}
-"""The versions of some of each twenty integrations. The others have one version, which is in force."""
+"""The states of an integration's versions, by its number modulo 20. All others have one version, which is in force."""
 CODES = ("retry-without-jitter", "breaker-without-alert", "sla-missing", "contact-missing")
 SIGNATURE = base64.b64encode(bytes(64)).decode()
 KEY = "0" * 16

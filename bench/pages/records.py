@@ -49,8 +49,6 @@ KINDS = ("service", "portal", "engine", "store", "gateway", "hub")
 
 @dataclass(frozen=True, slots=True)
 class Design:
-    """A generated integration."""
-
     number: int
     name: str
     slug: str

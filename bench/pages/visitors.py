@@ -51,7 +51,10 @@ def fill_with_commit(site: Deployment, commit: str) -> Path:
 
 
 def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds: int) -> tuple[float, float]:
-    """Return the second's time, and its ratio to the first's. The machine's speed changes within seconds."""
+    """Return the median time of `second`, and its ratio to that of `first`.
+
+    The two alternate, because the machine's speed changes within seconds.
+    """
     pairs = [[visit(task) for visit, task in (first, second)] for _ in range(WARM_UP_ROUNDS + rounds)]
     del pairs[:WARM_UP_ROUNDS]
     return median(new for _, new in pairs), median(new / old for old, new in pairs)

@@ -14,7 +14,7 @@ BREAKER, ERRORS = "integration_circuit_open", "integration_error_rate"
 
 @dataclass(frozen=True)
 class Design:
-    """Each alert goes to the webhook of its team. Without a team, the record lacks the alert."""
+    """Each alert goes to the webhook of its team. An empty team leaves that alert out of the record."""
 
     breaker_team: str = "checkout"
     error_team: str = "payments"

@@ -138,7 +138,7 @@ def test_the_command_line_and_the_sdks_read_and_remove_every_field(pinned, sdk):
 
 
 def test_what_is_signed_or_exported_is_never_cut(approved, ann, issue_service_token, ada, monkeypatch):
-    """No such answer has gained a field since 0.5.0, so the judge is a description that has none of their fields."""
+    """These answers have gained no field since 0.5.0, so the test removes all their fields from its description."""
     description = released_api.load("0.5.0")
     assert description is not None
     for name in description.components:

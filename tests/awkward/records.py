@@ -98,7 +98,7 @@ def rename(document, texts, is_acceptable):
 
 
 def keep_acceptable(changes, is_acceptable):
-    """Apply all changes, or else as many of each half as possible."""
+    """Apply all changes. If the result is refused, undo them and bisect, to keep as many as possible."""
     originals = [(place, place.read()) for group, _ in changes for place in group]
     for group, text in changes:
         for place in group:

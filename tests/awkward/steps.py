@@ -32,7 +32,7 @@ CREATE = {"create": "1"}
 NOT_KEPT = re.compile(
     r"/account/security|/withheld|/retire|/discard|/withdraw|/submit|version>$|/people/\d|/letters/|source>/$"
 )
-"""These would hide what other inputs write, or leave them nothing to change."""
+"""Inputs whose writes are rolled back. They would hide what others write, or leave them nothing to change."""
 
 
 def list_slugs():

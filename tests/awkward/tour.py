@@ -57,7 +57,7 @@ def open_shared_pages(visitor, side, *, slugs=()):
 
 
 def open_record(visitor, side, integration, *, routes=None, is_printed=False):
-    """Open all that belongs to an integration, also what its services are served. Or else only `routes`."""
+    """Open all URLs of an integration, or only those of `routes`, and the settings that its consumers are served."""
     integration.refresh_from_db()
     record, slug = integration.current.record, integration.slug
     names = {"slug": slug, "version": "in-force" if integration.in_force else "draft"}

@@ -81,7 +81,7 @@ def form(page: Any, name: str = "") -> dict[str, str]:
 
 
 def edit(client: Client, url: str, fields: dict[str, Any], **options: Any) -> Any:
-    """Open a form that refuses older tabs, and save it with only these values."""
+    """Post only these fields with the form's current ETag, without which the form would be refused as stale."""
     return client.post(url, fields | {"etag": form(client.get(url))["etag"]}, **options)
 
 

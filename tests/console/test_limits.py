@@ -17,7 +17,7 @@ from tests.awkward.visitor import is_page, parse_page, undone
 from tests.source_modules import iter_modules, list_templates
 
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
-"""The others limit a text, or the suggestions of a field that takes any name."""
+"""The names of limits on lists. The excluded endings limit a text, or the suggestions of a free-text field."""
 EXCEPTIONS = {
     "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",

@@ -73,7 +73,7 @@ CHECKS = {
     "systemctl": check_systemctl,
     "helm": check_helm,
 }
-"""By the word after which the arguments begin."""
+"""The check for each program, keyed by the word that precedes its arguments."""
 
 
 def list_checks(words):

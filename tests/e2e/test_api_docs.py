@@ -16,7 +16,7 @@ Picture = Callable[[Page, str], None]
 
 @pytest.fixture(autouse=True)
 def _description_is_built() -> None:
-    """On a busy machine, that takes longer than a page is given to load."""
+    """Builds the API description in advance. On a busy machine, that takes longer than a page's timeout."""
     build_description()
 
 

@@ -87,7 +87,7 @@ def switch_person(page: Page, name: str) -> None:
 
 
 def change_retries(page: Page) -> None:
-    """Eleven clicks and two typed values, without a password or a look for anything."""
+    """The change takes eleven clicks and two typed values, without a password or any searching."""
     page.get_by_role("button", name="Ann Vermeer").click()
     field = page.locator("input:focus")
     expect(field).to_have_value("2")

@@ -34,7 +34,7 @@ def explain(author, address, text):
 
 
 def read_document(author):
-    """A refused text would still wait for a decision."""
+    """Return the document's text, after checking that no input was refused and no rule reports an error."""
     author.finish()
     expect(author.page.locator("#decisions")).to_be_empty()
     author.page.goto("/integrations/vendor/design/?show=all")

@@ -67,7 +67,7 @@ class Guest:
         self.wait_for_boot()
 
     def enter_network(self):
-        """Let the manual's host name lead to the guest."""
+        """Return a patch under which the manual's host name resolves to the guest's forwarded ports."""
         resolve = socket.getaddrinfo
 
         def resolve_guest(host, port, *rest, **options):

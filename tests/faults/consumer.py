@@ -18,8 +18,6 @@ IDLE_MS = 30
 
 @dataclass(frozen=True)
 class ConsumerConfig:
-    """The settings of a consumer."""
-
     database: str
     broker: str
     stream: str

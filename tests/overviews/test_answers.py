@@ -42,7 +42,7 @@ def walk(node):
 
 
 def choose_value(node, number):
-    """Return one that no other field has, or None."""
+    """Return a valid value that no other field has, or None."""
     for candidate in (
         f"value{number}x",
         f"https://value{number}x.example",

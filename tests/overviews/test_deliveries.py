@@ -136,7 +136,7 @@ def test_the_folder_check_records_when_a_file_really_appeared(clearing, tmp_path
     synthetic_checks.start(Integration.objects.get(), clearing.company.production, "alpha-beta", by=ada)
 
     def look(day, hour, new_name=""):
-        """Each file says that it is from 02:00."""
+        """Run the folder check at this time. `new_name` first adds a file that was last modified at 02:00."""
         clearing.go_to(day, hour)
         if new_name:
             (tmp_path / new_name).touch()

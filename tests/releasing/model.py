@@ -43,7 +43,7 @@ class Environment:
     withdrawn_s: dict[int, int] = field(default_factory=dict)
     reinstated: set[int] = field(default_factory=set)
     suspect: tuple[int, int] | None = None
-    """When a newer version went live, and the version before it."""
+    """For automatic rollbacks: when the served version went live, and the older version that it replaced."""
     blocked_until_s: float = -1e9
     alerts_s: list[int] = field(default_factory=list)
     absorbed: list[Work] = field(default_factory=list)
@@ -147,7 +147,7 @@ class Model:
         return remnants
 
     def is_override_cut_short(self, name):
-        """Let the time pass in a copy, in which the schedule meets no obstacle and nobody acts."""
+        """Whether the scheduled release would end the override early, if nothing blocks it and nobody intervenes."""
         future = deepcopy(self)
         place, future.outcome = future.environments[name], Outcome()
         if place.override and place.schedule and place.schedule.due_s < place.override.due_s:
@@ -211,7 +211,7 @@ class Model:
             place.blocked_until_s = self.now_s
 
     def settle(self):
-        """End what a step has made impossible for good."""
+        """End the rollouts and schedules that can never be completed after the last step."""
         for place in self.environments.values():
             source = self.list_earlier(place)[-1:]
             if place.rollout and self.find_undone(source, place.rollout.version, place.rollout.begun_s):
@@ -303,7 +303,7 @@ class Model:
         place.override = None
 
     def alert(self, place):
-        """A critical alert that ends at once."""
+        """Fire a critical alert that ends at once. It may roll back a rollout or a recent release."""
         self.note_blocking(place)
         earlier_s = list(place.alerts_s)
         place.alerts_s.append(self.now_s)

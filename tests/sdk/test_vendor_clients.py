@@ -50,7 +50,7 @@ def build_integration(mode: Any = "signed", **contract: object) -> Any:
 async def open_writer(
     library: str, face: str, url: str, integration: Any, retries: int | None = None
 ) -> AsyncIterator[Any]:
-    """Yield a function that sends a POST. Without an integration, the example loses all that it says of the SDK."""
+    """Yield a function that sends a POST. Without an integration, the SDK is removed from the manual's example."""
     example = find_example(f"import {library}")
     if retries is not None:
         option = "max_network_retries" if library == "stripe" else "max_retries"

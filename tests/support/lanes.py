@@ -107,7 +107,10 @@ def select_tests(tests: list[pytest.Item], lane: str) -> list[pytest.Item]:
 
 
 def runs_with_refusals(test: pytest.Item) -> bool:
-    """To reach every refusal, that group repeats the ordinary tests. Of the slow ones, it takes `REFUSAL_FILES`."""
+    """Whether the group `refusals` runs this test.
+
+    To reach every refusal, the group repeats the ordinary tests, but slow ones only if they are in `REFUSAL_FILES`.
+    """
     lane = find_lane(test)
     if lane == GATE and is_slow(test):
         return test.nodeid.partition("::")[0] in REFUSAL_FILES and not test.get_closest_marker("brokers")

@@ -1,1 +1,1 @@
-"""The traffic itself judges the figures: real clients call providers that fail in known ways."""
+"""Compares the registry's figures with real traffic: clients call providers that fail in known ways."""

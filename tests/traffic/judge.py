@@ -22,7 +22,7 @@ CAUSES = {
     "hanging": ("Calls hit the read timeout of 500 ms.",) * 2,
     "gone": ("The service couldn't be reached.", "Its calls have stopped, while calls of the same consumer fail"),
 }
-"""For HTTP and for gRPC."""
+"""How the stated cause of an outage must begin in each phase: first for HTTP, then for gRPC."""
 
 
 class Judge:

@@ -26,7 +26,7 @@ STORED = Path(__file__).with_name("recording.json.xz")
 CALLERS = jars.HERE / "callers"
 SPEED = 15
 PHASES = {0: "healthy", 7: "failing", 13: "hanging", 19: "gone", 25: "healthy", 33: "gone", 40: "healthy"}
-"""By the minute in which each begins."""
+"""The providers' behaviour, keyed by the minute in which it begins."""
 MINUTES = 47
 EDGES = {
     "python": ("ledger",),

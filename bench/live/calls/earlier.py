@@ -40,7 +40,7 @@ def main() -> None:
 
 
 def build_settings() -> str:
-    """The dearest case: the call lies outside the signed endpoint, and only the last ending of its path matches."""
+    """Return the slowest case: the call is outside the signed endpoint, and only its shortest path suffix matches."""
     ending = "/" + reads.ADDRESS.rpartition("/")[2]
     own = {"method": "POST", "retry": CONTRACT["retry"], "timeouts": CONTRACT["timeouts"]}
     operations = [own | {"path": path} for path in (ending, "/orders", "/orders/{id}", "/refunds", "/search")]

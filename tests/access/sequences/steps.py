@@ -31,7 +31,7 @@ class Steps:
     accounts: list[Account]
     console: Client
     api: Client
-    """Both are those of an administrator whom no step changes."""
+    """`console` and `api` are signed in as an administrator whose own access no step changes."""
     random: Random
 
     def post(self, account, page, fields=None):

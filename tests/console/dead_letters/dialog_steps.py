@@ -11,7 +11,7 @@ from tests.console.dead_letters.team_source import DEAD, RETRY
 
 @pytest.fixture
 def lead(paul, ops_on_call, valkey):
-    """A lead who is on call, in an environment that asks nobody. No consumer has a retry topic to itself."""
+    """A lead who is on call. No environment requires a second person, and another group also reads the retry topic."""
     valkey.xgroup_create(RETRY, "audit")
     paul.groups.add(*ops_on_call.groups.all())
     Environment.objects.update(second_person="never")

@@ -41,7 +41,7 @@ class Queue:
         destinations.add(self.source, topic=self.topic, topic_kind=field, by=self.person)
 
     def fail(self, *entries):
-        """Return the newest dead letter."""
+        """Add these entries to the dead-letter stream and collect them. Return the newest dead letter."""
         for entry in entries:
             self.redis.xadd(f"{self.topic}-poison", entry)
         assert collecting.collect(self.key) == len(entries)
@@ -73,7 +73,7 @@ class Queue:
         return self.work()
 
     def work(self):
-        """Return the entries that the consumer gets."""
+        """Advance the latest redrive. Return the entries that reached the topic, and empty it."""
         job = RedriveJob.objects.latest("pk")
         for _ in range(3):
             collecting.collect(self.key)

@@ -56,7 +56,7 @@ def critical(source: DeadLetterSource) -> DeadLetterSource:
 
 @pytest.fixture(autouse=True)
 def _broker_names_no_readers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only for plans. Sending still fails, so that redrives stay as they are."""
+    """Lets plans find no readers without asking the broker. Sending still fails, so redrives make no progress."""
     monkeypatch.setattr("registry.dead_letters.connecting.readers._fetch_readers", lambda route, letters: [])
 
 

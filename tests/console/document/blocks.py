@@ -40,7 +40,7 @@ def load_root(slug=SLUG):
 
 
 class Window:
-    """One page of a person, as the registry knows it."""
+    """A simulated browser tab with the editor. It keeps the state that it has loaded until `look` reloads it."""
 
     def __init__(self, client, slug=SLUG):
         self.client, self.slug, self.url = client, slug, f"/integrations/{slug}/design/"
@@ -62,7 +62,7 @@ class Window:
         return self.client.post(f"{self.url}edits/", batch, "application/json", headers=SCRIPT)
 
     def send(self, **edit):
-        """Return the edit's outcome. The window goes on showing what it showed."""
+        """Send one edit and return its outcome. The window isn't reloaded, so it can become stale."""
         return self.post([edit]).json()["outcomes"][0]
 
     def type(self, address, text, **edit):

@@ -19,7 +19,7 @@ ADDRESS, SYSTEM, CONTRACT = f"/integrations/{SLUG}", "/systems/order-service/", 
 
 
 def build_counters(successes, failures=None, **whole):
-    """Both are numbers of calls by the upper limit of their bucket."""
+    """`successes` and `failures` are numbers of calls, keyed by the upper limit of their latency bucket."""
     failures = failures or {}
     for name, calls in (("successes", successes), ("failures", failures)):
         whole[name] = [calls.get(limit, 0) for limit in (*LATENCY_BUCKETS_MS, None)]

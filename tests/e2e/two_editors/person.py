@@ -138,7 +138,7 @@ class Person:
             self.enter()
 
     def go_on(self):
-        """Type more into the field in which one has rested."""
+        """Continue typing at the end of the field that still has the focus."""
         target, seen = self.read_field()
         if self.undoable and is_typed(target) and target[1] in (*TEXTS, "code", "type") and self.is_at_end(target):
             addition = f"x{next(self.numbers)}"
@@ -247,7 +247,7 @@ class Person:
             self.model.steps["insert"] += 1
 
     def apply(self):
-        """A suggestion that isn't applied stays on the page, so it visibly waits."""
+        """Apply a random suggestion. If that fails, the suggestion stays on the page, so the model needn't track it."""
         suggestions = Comment.objects.filter(outcome="", thread__revision=self.draft).select_related("thread")
         if not suggestions:
             return
@@ -284,7 +284,10 @@ class Person:
         return None
 
     def delete(self):
-        """Each deletes other items, so that each deletion is an edit. One row stays, and with it the column of tags."""
+        """Delete an item. The two people never choose the same one, so that each deletion is a real edit.
+
+        One row is never deleted, so that the column of tags stays visible.
+        """
         if tag := self.click_item(lambda tag: tag != "row-4" and int(tag[-1]) % 2 == (self.name == "ann")):
             self.keyboard.press("Alt+Shift+Backspace")
             self.undoable = Deletion(self.name, tag, self.page.evaluate("seenInItem"))
@@ -321,7 +324,7 @@ class Person:
         self.page.wait_for_timeout(self.dice.choice((100, 400, 1700)))
 
     def finish(self):
-        """Leave the field on a good line. Return the texts that visibly wait."""
+        """Restore the connection and leave the field. Return the unsaved texts that the page asks about."""
         self.page.evaluate(
             "sessionStorage.line = 'good'; document.activeElement.blur(); dispatchEvent(new Event('online'))"
         )

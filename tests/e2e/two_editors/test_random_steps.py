@@ -1,6 +1,6 @@
-"""Two people edit one draft on a bad line. Each input ends where it was aimed or visibly waits.
+"""Two people edit one draft over an unreliable connection.
 
-`SEEDS=200` runs more seeds in the group `editing`.
+Each input is saved in its field, or shown as unsaved. `SEEDS=200` runs more seeds in the group `editing`.
 """
 
 import itertools

@@ -1,4 +1,4 @@
-"""For each kind of task, a function of its name that brings one about. Its arguments are fixtures."""
+"""Creates each kind of inbox task. Each function is named after its kind, and takes fixtures as arguments."""
 
 from datetime import timedelta
 
@@ -19,7 +19,7 @@ from tests.change_sets.sample_changes import move_url
 from tests.registry.dead_letters.redrives import redriving
 
 PRIVATE = "Nordic-4711"
-"""Is in the messages, and in the search for them."""
+"""A text in the dead letters and in the redrive's search, which no e-mail may contain."""
 
 
 def get_production():

@@ -31,7 +31,7 @@ pytestmark = pytest.mark.quick
 
 @pytest.fixture
 def olga(approved, ada, empty_cache):
-    """Is on call. All mails up to here are read."""
+    """An on-call engineer. The outbox is emptied, so that tests only see later mails."""
     OutboxMessage.objects.all().delete()
     return landscape.create_person("olga", "Olga Ott", group="on-call")
 

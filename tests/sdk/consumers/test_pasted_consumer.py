@@ -88,7 +88,7 @@ def broker_url(kind, request):
 
 @pytest.fixture
 def topic(kind, broker_url):
-    """It has a failing event, a duplicate, and a body that isn't JSON."""
+    """A topic with a failing event, a duplicate, and a body that isn't JSON."""
     name = f"orders.{uuid4().hex}"
     with closing((RabbitQueues if kind == "rabbitmq" else RedisQueues)(broker_url, "", "judge")) as queues:
         queues.declare(name)

@@ -88,7 +88,7 @@ def queues(rabbitmq_url):
 
 @pytest.fixture
 def topic(queues):
-    """It has a failing event, a duplicate, and a body that isn't JSON."""
+    """A topic with a failing event, a duplicate, and a body that isn't JSON."""
     name = f"orders.{uuid4().hex}"
     queues.declare(name)
     for event_id in ("bad", "first", "first", None, "last"):

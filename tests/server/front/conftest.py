@@ -82,8 +82,6 @@ class Web(ThreadingMixIn, UnixStreamServer):
 
 
 class Front:
-    """A front for tests."""
-
     def __init__(self, folder: Path, database_url: str) -> None:
         self.socket = folder / "web.sock"
         writer = ReportWriter(database_url, 30)

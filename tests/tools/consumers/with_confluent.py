@@ -1,4 +1,7 @@
-"""Commits automatically, also a message on which it hangs. It refuses a key that has changed its partition."""
+"""A Kafka consumer with auto-commit, which even commits a message on which it hangs.
+
+It crashes if a message arrives in the wrong partition for its key.
+"""
 
 import json
 import sys

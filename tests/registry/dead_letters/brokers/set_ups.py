@@ -56,7 +56,7 @@ class Scenario:
         return on_call.retry(self.browser)
 
     def judge_previews(self):
-        """After each dialog, and before the next, the consumer has received the bytes that it showed."""
+        """Check that the consumer received the bytes that each dialog showed, before the next dialog was opened."""
         log = self.log.read_text()
         for (start, body), (end, _) in pairwise([*self.previews, (len(log), b"")]):
             assert body and f"bytes {body.hex()}\n" in log[start:end]

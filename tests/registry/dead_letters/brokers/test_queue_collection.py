@@ -62,7 +62,7 @@ SourceFactory = Callable[[World], tuple[DeadLetterSource, QueueAddress]]
 
 @pytest.fixture
 def create_source(approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch) -> SourceFactory:
-    """`custody(world)` returns a source that consumes from a new queue, and the queue."""
+    """`create_source(world)` returns a source that consumes from a new queue, and the queue."""
 
     def create_source(world: World) -> tuple[DeadLetterSource, QueueAddress]:
         place, (scheme, _, rest) = world.place(), world.url.partition("://")

@@ -20,7 +20,7 @@ def _ledger_balances(db: None) -> Iterator[None]:
 
 @pytest.fixture(autouse=True)
 def in_waves(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A few messages stand for many."""
+    """Makes even the smallest redrive count as large, so that a few messages are enough to test waves."""
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 0)
 
 

@@ -33,7 +33,10 @@ class Behaviour:
     contract: dict[str, Any]
     calls: list[Call]
     forbids_repeats: bool = False
-    """Only a second attempt is wrong, and no reported loss excuses it. A program may refuse or tidy an odd path."""
+    """Whether only a second attempt fails the test, even if the dialect reports a loss.
+
+    A program may refuse or normalize an unusual path.
+    """
 
     @property
     def has_retries(self) -> bool:

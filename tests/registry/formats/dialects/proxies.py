@@ -26,8 +26,6 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class ProxyResponse:
-    """The response of a proxy."""
-
     status: int
     body: bytes
     headers: Mapping[str, str]

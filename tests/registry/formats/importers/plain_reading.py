@@ -49,7 +49,7 @@ def _index(value: Any) -> dict[str, Any]:
 
 
 class Difference(NamedTuple):
-    """It is listed by a note at or below `pointer` whose text matches `words`."""
+    """A fact that the record doesn't match. The report needs a note at or below `pointer` that matches `words`."""
 
     fact: str
     pointer: str

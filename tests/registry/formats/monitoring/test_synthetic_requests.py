@@ -124,7 +124,7 @@ def test_impossible_check_gives_a_reason(contract: dict[str, str], environment: 
     ],
 )
 def test_checks_run_as_often_as_the_record_says(environment: str, first: timedelta, second: timedelta) -> None:
-    """Half of the time between two runs has passed at half past, unless the record states a time of day."""
+    """With a share of 0.5, a check runs in the middle of its interval, unless the record states a time of day."""
     trigger = get_trigger(build_record(), environment)
     due = compute_next_run(trigger, NOON, 0.5)
     assert due - NOON == first

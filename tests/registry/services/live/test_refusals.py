@@ -72,7 +72,7 @@ def wait_for_refusal(scheduled):
 
 @pytest.fixture
 def staging(fleet, catalog, ada):
-    """It serves 1.1, and production is promoted from it."""
+    """The environment that serves 1.1, and from which production is promoted."""
     promote_from(catalog.environments["staging"], fleet, ada)
     return catalog.environments["staging"]
 

@@ -244,7 +244,7 @@ def test_a_promotion_does_not_serve_what_the_previous_environment_lacks(approved
 
 
 def test_a_schedule_that_outlived_a_retirement_is_refused(approved, second, place, ann, zoe):
-    """Earlier releases left it waiting."""
+    """Earlier releases of the registry left a schedule waiting when its integration was retired."""
     scheduled = schedules.schedule(second, place["production"], due_at=timezone.now() + SOON, by=zoe)
     with pytest.MonkeyPatch.context() as patches:
         patches.setattr(schedules, "end_after_retirement", lambda _: None)

@@ -51,7 +51,7 @@ class Fleet:
         self.totals: Counter[tuple[str, str]] = Counter()
 
     def run(self, minutes, orders=None, environment="production", **others):
-        """Each integration has its calls and failures of one minute. Others are silent."""
+        """Let these minutes pass. Each integration that is given reports its (calls, failures) once a minute."""
         for _ in range(minutes):
             self.now += timedelta(minutes=1)
             for slug, (calls, failures) in (others | ({SLUG: orders} if orders else {})).items():
