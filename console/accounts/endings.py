@@ -1,4 +1,4 @@
-"""How an administrator ends each thing on a person's page."""
+"""The buttons on a person's page with which an administrator removes a role or ends anything else listed there."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -36,7 +36,7 @@ class Ending:
     warning: str = ""
     """For what can't be undone. The page then asks once more."""
     is_allowed: Callable[[Person, Any], bool] | None = None
-    """If being an administrator isn't enough."""
+    """A further permission check, for actions that need more than being an administrator."""
 
 
 class EndForm(ActionForm):

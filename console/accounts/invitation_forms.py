@@ -25,7 +25,7 @@ CREATE, REACTIVATE, SKIP = "create", "reactivate", "skip"
 
 
 class InviteeForm(forms.Form):
-    """It is unbound until the administrator has seen it."""
+    """The row of one address. It stays unbound until it was shown once, so nobody is invited unseen."""
 
     use_required_attribute = False
     action = forms.ChoiceField(widget=forms.RadioSelect)
@@ -94,7 +94,7 @@ class InviteeForm(forms.Form):
 
 
 class InvitationForm(AccessForm):
-    """Its own roles and teams are for everyone."""
+    """The roles and teams of this form apply to all invitees. Each row can add its own."""
 
     addresses = forms.CharField(
         label="E-mail addresses",
@@ -119,7 +119,7 @@ class InvitationForm(AccessForm):
 
     @cached_property
     def team_slugs(self) -> Mapping[str, str]:
-        """By slug and by name in lower case. A name that several teams have means none of them."""
+        """The slug of each team, keyed by its slug and by its lower-case name. Ambiguous names are left out."""
         counts = Counter(name.lower() for name in self.team_names.values())
         by_name = {name.lower(): slug for slug, name in self.team_names.items() if counts[name.lower()] == 1}
         return by_name | {slug: slug for slug in self.team_names}

@@ -91,7 +91,7 @@ def build_authorization_url(request: PageRequest, intent: dict[str, Any], *, fre
 
 
 def take_state(request: PageRequest) -> dict[str, Any]:
-    """Return what was stored when this browser left for the provider, with the errand as "data". Works once."""
+    """Return the state that was stored before the redirect to the provider, with its purpose as "data". Works once."""
     try:
         return dict(Provider(request).unstash_redirect_state(request, request.GET.get("state", "")))
     except PermissionDenied:

@@ -31,7 +31,7 @@ ROUTINE_KINDS = ("person.signed_in", "person.sign_in_failed", "person.mail_chose
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """What a person has of one kind, by the keys of its rows."""
+    """One kind of thing that a person holds, such as their roles. `rows` is keyed by primary key."""
 
     kind: holdings.Kind
     rows: dict[int, holdings.Holding]

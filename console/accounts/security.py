@@ -1,4 +1,4 @@
-"""The user's own password, second factors and sessions. Each change of how they sign in needs a new proof."""
+"""The user's own password, second factors and sessions. To change how they sign in, users must authenticate again."""
 
 import json
 import textwrap

@@ -128,7 +128,7 @@ def _get_changeable(request: PageRequest, slug: str) -> Integration:
 
 
 def _select_live_versions(integration: Integration) -> Any:
-    """An integration's name may still mention a system that was replaced."""
+    """Select the live versions with their systems, because the integration's name may mention a replaced system."""
     versions = integration.revisions.filter(is_live("pk")).defer("document").order_by("number")
     return versions.annotate(party_systems=select_party_systems("pk"), live_in=select_environment_names("pk"))
 

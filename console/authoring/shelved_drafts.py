@@ -24,7 +24,7 @@ from registry.support.errors import Conflict
 
 class PutAsideForm(forms.Form):
     etag = forms.IntegerField(widget=forms.HiddenInput)
-    """Only the draft's key, because later saves are put aside with it."""
+    """The draft's primary key rather than its ETag: a later save is no conflict, and is put aside with the draft."""
 
 
 class TakeUpForm(forms.Form):

@@ -29,7 +29,7 @@ class Dependency:
 
     @property
     def measured_contracts(self) -> list[str]:
-        """A call between two systems says nothing about their messages."""
+        """The contracts whose traffic shows whether this dependency works. For messages, only AMQP contracts count."""
         if self.kind == "contract":
             return [self.name]
         names = []

@@ -90,7 +90,7 @@ def export(request: PageRequest, slug: str, format: str) -> HttpResponseBase:  #
 
 
 def _build_row(hit: Hit, is_complete: bool) -> dict[str, Any]:
-    """The released columns keep their positions."""
+    """Return a row of the export. `rto_in_words` comes last, so that the columns of earlier releases don't move."""
     row = asdict(hit)
     rto_in_words = row.pop("rto_in_words")
     return row | {"is_list_complete": is_complete, "rto_in_words": rto_in_words}
@@ -188,7 +188,7 @@ def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependenc
 def _find_rto(
     dependency: Dependency, common_rto: str | None, contracts: list[Any], answers: list[Answer]
 ) -> tuple[str, str]:
-    """Return the shortest duration, and the answers in place of one, which can't be compared with it."""
+    """Return the shortest RTO, and separately any answers such as "not known", which can't be compared with it."""
     common_answer = "" if common_rto else describe_answers(answers, "sla", ServiceLevels)["rto"]
     need = dependency.system, dependency.needs
     names = {

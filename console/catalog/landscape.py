@@ -77,7 +77,7 @@ def landscape(request: PageRequest) -> HttpResponse:
 
 
 def _summarize(view: maps.MapView, filters: MapFilters, by: Person) -> dict[str, Any]:
-    """Return what stands for a map that is too large to draw."""
+    """Return the context of the summary that replaces a map which is too large to draw."""
     callers = list_failing_callers(filters.environment)
     if not view.by_team:
         callers = [caller for caller in callers if caller.provider.slug in view.graph.places]

@@ -32,7 +32,7 @@ class Box:
 
     @property
     def url(self) -> str:
-        """A topic's producer is free text."""
+        """The system's page, or "" if its name isn't a slug, since a topic's producer is free text."""
         return reverse("system", args=[self.system.slug]) if is_slug(self.system.slug) else ""
 
 
@@ -103,7 +103,7 @@ class Neighborhood:
 
     @cached_property
     def state(self) -> State | None:
-        """The state of the middle. One caller's share of failures isn't that of all, so it has no such figure."""
+        """The state of the box in the centre. It has no error rate, because one caller's rate isn't that of all."""
         if not self.dependencies:
             return None
         state = self.states.decide(self.dependencies)
@@ -121,7 +121,7 @@ class Neighborhood:
 
     @cached_property
     def common_state(self) -> State | None:
-        """Without traffic, only the middle says so."""
+        """The state "unknown" of the box in the centre, which the other boxes and rows then don't repeat."""
         return self.state if self.state and self.state.level == "unknown" else None
 
     @cached_property

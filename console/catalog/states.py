@@ -58,7 +58,7 @@ class States:
         self.health = {slug: Health.parse(row.health) for slug, row in self.rows.items()}
 
     def decide(self, dependencies: Sequence[Dependency]) -> State:
-        """Return the worst problem. They only work if all of them are measured."""
+        """Return the worst state of these dependencies. They only count as working if all of them are measured."""
         live = [dependency for dependency in dependencies if dependency.agreement.environments]
         if not live:
             return PLANNED

@@ -54,7 +54,7 @@ class Cell:
 
     @property
     def name(self) -> str:
-        """A list from an older page would bring back the items of an older version."""
+        """The control's name. It includes a hash, so that a stale form can't restore an older version's list items."""
         return f"{self.key[0]}-{self.key[1]}-{self.entry.preview.get('edited_hash', '')[:8]}"
 
     @property

@@ -9,7 +9,7 @@ from registry.models import ChangeSetEntry
 from registry.services.change_sets.signing import WaitingRecord
 
 Sentences = list[tuple[str, list[str]]]
-"""Each with the names of the records that it is true of, or with none if it is true of all."""
+"""Sentences, each with the names of the records that it applies to. No names means all records."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -93,7 +93,7 @@ def _group(records: Sequence[WaitingRecord], largest: set[int]) -> list[Group]:
 
 
 def _take_common(groups: list[Group]) -> list[Line]:
-    """Take the lines that all of several groups have out of them."""
+    """Remove the lines that all groups share, and return them. A single group keeps its lines."""
     if len(groups) < 2:
         return []
     lines = set.intersection(*(set(group.lines) for group in groups))

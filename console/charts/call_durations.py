@@ -24,7 +24,7 @@ Limits = tuple[float, float]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Bar:
-    """Positions across are percentages, so that text keeps its size on any screen. Those down are pixels."""
+    """Horizontal positions are percentages, so that text keeps its size on any screen. Heights are pixels."""
 
     title: str
     tick: str

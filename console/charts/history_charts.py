@@ -39,7 +39,7 @@ class Chart:
     """The column of health points that it is computed from."""
     current: str = ""
     detail: str = ""
-    """These two are its heading, if the current reading has one. Otherwise, the last value is."""
+    """`current` and `detail` are the heading, from the current reading. Without them, the last value is shown."""
 
     @property
     def measures(self) -> str:
@@ -126,7 +126,7 @@ def _build_headings(health: Health) -> dict[str, dict[str, Any]]:
 def _build_latency_heading(
     integration: Integration, environment: Environment, reading: Reading | None
 ) -> dict[str, Any]:
-    """It stands under the reading's period, so it covers that period and not the chart's last point."""
+    """Return the latency of the current reading's period, which the page names above it, not of the last point."""
     if reading and reading.calls:
         # Samples are a minute apart, so this begins with the nearest one.
         start = reading.starts_at - timedelta(seconds=30)

@@ -44,7 +44,7 @@ class Card:
     bars: list[Bar]
     has_other_values: bool
     is_common: bool
-    """Whether it tells no messages apart."""
+    """Whether the messages all have the same value, so that filtering by it wouldn't narrow the list."""
 
 
 @dataclass(frozen=True, slots=True)

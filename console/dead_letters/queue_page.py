@@ -63,7 +63,7 @@ def queue(request: PageRequest, source: int) -> HttpResponse:
 
 @require_safe
 def redirect_list(request: PageRequest, source: int) -> HttpResponse:
-    """The released list of messages had all states."""
+    """Redirect the list of earlier releases to the queue's page. That list showed all states by default."""
     letter_source = get_readable_source(source, get_user(request))
     filters = LetterFilters.from_query(request.GET, letter_source)
     filters = filters.change(state=filters.state or statuses.ALL)

@@ -73,7 +73,7 @@ def build_rows(source: DeadLetterSource, letters: list[DeadLetter]) -> list[Row]
 
 
 def _list_own_paths(message: VisibleFields, key_path: str, common_paths: set[str]) -> list[str]:
-    """Return the fields that differ, first those beside the key: the others may be an envelope's."""
+    """Return the fields that differ between messages. The key's siblings come first, as others may be an envelope's."""
     paths = [path for path in message.body_paths if path not in common_paths]
     return sorted(paths, key=lambda path: not path.startswith(key_path.rpartition(".")[0]))
 

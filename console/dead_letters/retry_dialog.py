@@ -192,7 +192,10 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
 
 
 def _lead_to_settings(request: PageRequest, source: DeadLetterSource) -> HttpResponse:
-    """The dialog tells people on call to ask a lead or an administrator, who must not be sent back to them."""
+    """Send a lead or an administrator to the source's destinations if one is missing, and refuse otherwise.
+
+    The dialog tells people on call to ask them for help, so the answer must not just refer them back.
+    """
     unplaced_letters = source.letters.of_state(DeadLetter.State.OPEN).filter(origin_conflict__gt="")
     if (source.topic or source.allowed_destinations) and not unplaced_letters.exists():
         raise NotAllowed(
@@ -215,7 +218,10 @@ def _describe_outlook(
 
 
 def _choose_groups(source: DeadLetterSource, plans: list[Plan], typed: FormData) -> dict[str, str]:
-    """Return the answer for each topic with several groups, of which the messages name none. The last one is kept."""
+    """Return the chosen consumer group of each topic that has several, where the messages name none.
+
+    The default is the choice of the last redrive.
+    """
     groups = {}
     for plan in plans:
         names = [reader.name for reader in plan.audience.others]
@@ -246,7 +252,7 @@ def _list_allowed(question: Question, *, may_accept: bool) -> list[Option]:
 
 
 def _answer(questions: list[Question], request: PageRequest, typed: FormData, *, may_accept: bool) -> None:
-    """An opened page selects the answers in its link, or else the likely ones. A redrive only takes the form's."""
+    """Set each question's answer. GET preselects the one in the link, or a likely one. POST only uses the form."""
     for question in questions:
         options = _list_allowed(question, may_accept=may_accept)
         if request.method == "POST":

@@ -35,6 +35,6 @@ def refuse_autosave(request: PageRequest, slug: str, section: str) -> JsonRespon
 
 
 def refuse_script(request: PageRequest, slug: str) -> JsonResponse:
-    """The same for a document that was opened with release 0.5.0."""
+    """Refuse the edit of a page that was opened with release 0.5.0. The page shows the message and keeps its text."""
     subject.find(slug)
     return JsonResponse({"state": "refused", "message": OUTDATED}, status=409)

@@ -202,7 +202,10 @@ class VersionView(DiscussedView):
 
     @cached_property
     def traffic(self) -> Traffic:
-        """Only for a version that can be written. Its picture is there before the first edit, so that nothing moves."""
+        """The measured calls, if the version can be edited.
+
+        They are shown even before the first edit, so that the layout doesn't shift.
+        """
         if self.is_draft or self.is_editable:
             return load_traffic(self.integration, self.record)
         return Traffic([])
@@ -218,7 +221,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def estimates_by_block(self) -> ByBlock[Estimate]:
-        """Beside a stated value, only a draft has some, and only from telemetry."""
+        """The measurements for each block. Those beside a stated value only appear in a draft with telemetry."""
         estimates: list[Estimate] = []
         for contract in self.record.contracts if self.traffic.parts else ():
             shows_all = self.is_draft and contract.name in self.traffic.measurements
@@ -263,6 +266,6 @@ class VersionView(DiscussedView):
 
 
 def _is_wished(item: Node, wishes: list[str]) -> bool:
-    """A wish is a place, a pointer or an address."""
+    """Whether one of `wishes` names this item or something inside it, as a place, a pointer or an address."""
     starts = (f"{item.id}.", f"{item.pointer}.", f"{item.address}.")
     return any(f"{wish}.".startswith(starts) for wish in wishes)

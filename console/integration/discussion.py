@@ -49,7 +49,7 @@ class ThreadDisplay:
     has_changed: bool
     """Whether its subject has another value than when the thread was opened."""
     value_hash: str
-    """That of the value that a suggestion in it would replace."""
+    """The hash of the value that a suggestion in this thread would replace."""
 
     @property
     def is_new(self) -> bool:
@@ -68,7 +68,7 @@ class ThreadDisplay:
 
     @property
     def outcome(self) -> str:
-        """What became of it."""
+        """The thread's status as a label, such as "Applied" or "Resolved"."""
         decisions = [display.comment.outcome for display in self.comments if display.comment.outcome]
         if decisions:
             return "Applied" if decisions[-1] == Comment.Outcome.TAKEN else "Declined"

@@ -53,7 +53,7 @@ class Concern:
 
 
 def overview(request: PageRequest, slug: str) -> HttpResponse:
-    """Addresses with a version are those of the document."""
+    """Show the overview. A URL with `?revision=` shows that version's document instead."""
     if "revision" in request.GET:
         return document.document(request, slug)
     integration = subject.find(slug)

@@ -101,7 +101,10 @@ def _build_plan_context(integration: Integration, environment: Environment) -> d
 
 
 def _describe_remnants(state: State, current: EnvironmentState) -> dict[str, list[Note]]:
-    """Return, by rollback, what this environment keeps of another's, and what production keeps of this one's."""
+    """Return notes on rolled-back values that remain in another environment, under a heading for each rollback.
+
+    They cover what remains here after rollbacks elsewhere, and what remains in production after the last one here.
+    """
     remnants = list_standing_remnants(state, current)
     for rollback in list_standing_rollbacks(current)[-1:]:
         for holder in state.environments.values():
@@ -137,7 +140,7 @@ def _list_sections_to_restore(integration: Integration, current: EnvironmentStat
 
 
 def _find_earlier_release(release: Release) -> Release | None:
-    """Return the release to which a rollback returns. That of a rollout has the version from before the rollout."""
+    """Return the target of a rollback. A rollout's own release has the earlier version, so it is its own target."""
     if release.kind == Release.Kind.ROLLOUT:
         return release
     releases = Release.objects.filter(integration=release.integration_id, environment=release.environment_id)
@@ -179,7 +182,7 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
 
 
 def _find_opening(breakers: list[board.Breaker]) -> float:
-    """Return the Unix time since which one of them has been open, or 0."""
+    """Return the Unix time at which the first of the open breakers opened, or 0 if none is open."""
     times = [datetime.fromisoformat(breaker.opened_at).timestamp() for breaker in breakers if breaker.is_open]
     return min(times, default=0)
 

@@ -14,7 +14,7 @@ from registry.support.page_paths import find_integration_slug
 class Ownership:
     teams: dict[str, str]
     integrations: dict[str, str]
-    """Both have names by slug."""
+    """`teams` and `integrations` map slugs to names."""
     system_slugs: set[str]
     consumed_slugs: set[str]
     """The integrations in which the teams are the consumer, who sets retries and timeouts."""

@@ -96,7 +96,7 @@ class Sources:
         return self._cut(own_state.describe_problems() if self.may_manage else ())
 
     def read_outages(self) -> Results:
-        """Outages that last are cards, not rows."""
+        """Return the rows of minor outages and of doubts. Outages whose calls are broken now are shown as cards."""
         minor = problem_rows.describe_outages(outage for outage in self.all_outages if not outage.is_broken)
         return self._cut([*minor, *rows.describe_doubts(self.callers)])
 

@@ -91,7 +91,7 @@ def _send(request: PageRequest, slug: str, params: dict[str, Any], action: Actio
 
 
 def _is_stale(integration: Integration, params: dict[str, Any]) -> bool:
-    """Saves of the draft don't hold up a change that puts it aside."""
+    """Whether the form is outdated. A later save of the draft only matters if the change is added to that draft."""
     current, base = subject.get_revision(integration, ""), _get_base(integration)
     if "add" in params and params.get("draft_etag") != current.etag:
         return True

@@ -84,7 +84,7 @@ class RoleStatus:
 
 class AnswerForm(ActionForm):
     act = TextField()
-    """The button, beside which the page shows the words again."""
+    """The button that was pressed. After a refusal, the typed text is shown beside it again."""
     review = TextField()
     words = TextField()
 

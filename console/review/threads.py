@@ -70,7 +70,10 @@ def _load_view(request: PageRequest, slug: str) -> VersionView:
 
 
 def _find_pointer(view: VersionView, subject_path: str) -> str:
-    """Pages name a subject by its place, and links by its pointer. What is gone stays as it is, and is refused."""
+    """Convert a place, as pages send it, to a pointer.
+
+    Anything else is returned unchanged: the pointer in a link, or a deleted place, which is refused later.
+    """
     node = view.root.find_by_id(subject_path)
     return node.pointer if node else subject_path
 

@@ -33,7 +33,7 @@ def build_variables(slug: str, url: str, secret: str, provider_url: str) -> str:
 
 
 def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]:
-    """Return them by language. Node.js has no gRPC."""
+    """Return the steps by language. The SDK for Node.js doesn't support gRPC."""
     is_grpc, is_http = contract.protocol == "grpc", contract.protocol in HTTP
     version = sdk_packages.list_packages()["java"].version
     context = {"slug": slug, "contract": contract.name, "is_grpc": is_grpc, "is_http": is_http, "version": version}

@@ -10,8 +10,6 @@ from registry.models import Alertmanager, Broker, Organisation, Person, ReviewMo
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """Something to set up."""
-
     title: str
     text: str
     url: str

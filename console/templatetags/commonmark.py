@@ -41,7 +41,7 @@ def _render(markdown: MarkdownIt, text: str, *, heading_tag: str) -> SafeString:
 
 @register.filter
 def comment_advice(comment: Comment | PendingComment) -> str:
-    """Return what its writer should know about a key or an account in it."""
+    """Return advice for the comment's writer if it contains a masked key or an IBAN, or else ""."""
     text = comment.current_text if isinstance(comment, Comment) else comment.text
     text += f" {comment.proposal}"
     if secret_text.MASK in text:

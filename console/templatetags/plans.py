@@ -38,7 +38,10 @@ def show_plan(plan: Plan, *, title: str = "", notes: list[Note] | None = None) -
 
 @register.inclusion_tag("components/plan_fields.html")
 def bind_to_plan(plan: Plan | Forecast, name: str = "plan", *, acts: object = True) -> dict[str, Any]:
-    """A signature only `acts` if it is the last one."""
+    """Bind a form to the plan that its page shows.
+
+    `acts` is false if the form releases nothing, as with any signature but the last. It then needs no confirmation.
+    """
     return {
         "name": name,
         "digest": plan.digest,

@@ -27,12 +27,12 @@ def is_signed_by(review: Review, person: Person) -> bool:
 
 
 def render_own_points(revision_id: int, person: Person) -> str:
-    """Return the tick for the signing form of a page that stays open while comments are sent."""
+    """Render the checkbox that resolves the signer's open points, to update it after a comment without a reload."""
     return render_to_string("console/review/own_points.html", {"own_points": count_own_points(revision_id, person)})
 
 
 @register.simple_tag
 def select_rated(effects: Iterable[Consequence | Impact] | None, *ratings: str) -> list[Consequence | Impact]:
-    """Return the effects that are rated so, in the order of the ratings."""
+    """Return the effects that have one of these ratings, in the order of `ratings`."""
     selected = [effect for effect in effects or () if effect.verdict in ratings]
     return sorted(selected, key=lambda effect: ratings.index(effect.verdict))

@@ -42,7 +42,7 @@ def _iter_dropped(current: Node, old: Node, new: Node) -> Iterator[Node]:
 
 
 def _identify(node: Node) -> str | None:
-    """People give operations names of their own."""
+    """Return what identifies a node. For an operation that is its route, because people rename operations."""
     if node.index is None:
         return node.spec.name
     return identify_route(node.stored) if node.pattern == "contracts.*.operations.*" else node.stored.item_key

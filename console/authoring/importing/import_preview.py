@@ -43,7 +43,7 @@ class Preview:
     """Ticked suggestions for a field that already has another value."""
     urls: list[PlacedUrl]
     environments: dict[str, str]
-    """The names of all, by slug."""
+    """The names of all environments, by slug."""
     dropped: dict[str, str]
     """By pointer, the names of the draft's items that only an earlier file had."""
 
@@ -224,7 +224,7 @@ def _read(
 
 
 def _asks_for_purpose(parsed: ImportResult) -> bool:
-    """The description of an API only proposes a purpose."""
+    """Whether the preview asks for the purpose. An API description only proposes one, so it always does then."""
     return bool(parsed.descriptions) or "purpose" not in parsed.document.get("overview", {})
 
 

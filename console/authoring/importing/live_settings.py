@@ -21,23 +21,23 @@ _SERVED = re.compile(
 @dataclass(frozen=True, slots=True)
 class Row:
     text: str
-    """What was read. Empty for other words."""
+    """The values that were read. Empty for a row that only quotes the text around them."""
     quotation: str
     line: int = 0
     heading: str = ""
-    """Unless that is the title of its group."""
+    """The heading that the row comes from. Empty if that is the title of its group."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Group:
-    """Values that the same words may limit, and that are therefore one decision."""
+    """Values that the same surrounding text may restrict. The user accepts or declines them together."""
 
     title: str
     rows: list[Row] = field(default_factory=list)
     needs_ticks: bool = False
     is_ticked: bool = False
     quoted_under: list[str] = field(default_factory=list)
-    """The titles of earlier groups whose words concern this one too."""
+    """The titles of earlier groups that already quote text which also applies to this group."""
 
     @property
     def lines(self) -> list[int]:
@@ -51,7 +51,7 @@ def list_groups(preview: Preview) -> list[Group]:
 
 
 def _group_by_words(blocks: Collection[SettingBlock], ticked_lines: Collection[int]) -> Iterator[Group]:
-    """Those that need a decision come first, and then retries, timeouts and limits."""
+    """Group settings by the text around them. Groups that need a decision come first, then those of policies."""
     by_words = defaultdict(list)
     for block in blocks:
         by_words[block.word_lines].append(block)
@@ -72,7 +72,7 @@ def _group_by_words(blocks: Collection[SettingBlock], ticked_lines: Collection[i
 
 
 def _group_by_block(preview: Preview) -> Iterator[Group]:
-    """An API description or a record has no other words. The report says where each value comes from."""
+    """Group the values of an API description or a record, which has no surrounding text, with their sources."""
     sources = {note.target_pointer: note.text for note in preview.parsed.understood}
     groups: dict[str, Group] = {}
     for block in build_tree(preview.imported).walk_blocks():

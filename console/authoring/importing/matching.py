@@ -54,7 +54,7 @@ def assign_teams(document: dict[str, Any], team_slugs: Mapping[str, str]) -> Non
 
 
 def match_systems(document: dict[str, Any], spellings: Mapping[str, str]) -> None:
-    """Put in the slugs that the catalog has for these names, which need not follow from them."""
+    """Replace the systems' slugs with those in the catalog, where a slug need not be derived from the name."""
     for part, key in itertools.product(document.get("parties", []) + document.get("contracts", []), ("system", *ROLES)):
         if (name := spellings.get(part.get(key))) and (slug := find_system_slug(name)) != name:
             part[key] = slug

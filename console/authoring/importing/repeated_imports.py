@@ -1,4 +1,4 @@
-"""Tells what a file changes from what people have changed, when it is imported into a draft."""
+"""When a file is imported into a draft again, distinguishes the file's changes from people's edits."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -47,7 +47,7 @@ class Reason:
 
 
 def list_unquoted(parsed: ImportResult) -> list[Note]:
-    """Return what was left out, without the mere remarks that stand among the live settings."""
+    """Return what was left out, except the lines that the preview already quotes beside the live settings."""
     remarks: dict[int | None, str] = {}
     for block in parsed.setting_blocks:
         remarks |= {row.line: row.quotation for row in block.rows if not row.values}

@@ -19,7 +19,7 @@ from registry.support.errors import Conflict, DomainError
 
 
 def apply_edit(view: VersionView, edit: Edit) -> tuple[VersionView, Outcome]:
-    """Return the view of the version that the edit has left. A refusal changes nothing, and hands all text back."""
+    """Return the view after the edit, and the outcome. A refused edit changes nothing, and returns all typed text."""
     entry = DraftEdit(key=edit.key, window=edit.window, turn=edit.turn)
     if edit.verb in (DraftEdit.Kind.UNDO, DraftEdit.Kind.REDO):
         entry.kind = edit.verb

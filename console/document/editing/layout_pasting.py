@@ -33,7 +33,7 @@ def read_layout(items: Node, text: str) -> PastedLayout | None:
 
 
 def paste_layout(start: Start, layout: PastedLayout) -> list[str]:
-    """Return what there is to say. Fields without a record type get that of the row that they are pasted into."""
+    """Return remarks for the author. Fields without a record type get that of the row that they are pasted into."""
     items = start.items
     if not layout.fields:
         raise UnreadableText("No row below its headings has a start or a length.")

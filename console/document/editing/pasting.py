@@ -58,7 +58,7 @@ def find_start(root: Node, place: str) -> Start | None:
 
 
 def paste(start: Start, text: str, names: Names) -> tuple[list[Node], list[str]]:
-    """Change the table completely or not at all. Return the pasted rows, and what there is to say."""
+    """Change the table completely or not at all. Return the pasted rows, and remarks for the author."""
     items = start.items
     table = parse_table(items.spec, text)
     if table.header is None and start.column == 0 and (headings := items.find_block().block.guess_header(table.rows)):

@@ -35,7 +35,10 @@ def hand_back(typed: TypedText, reason: Reason, message: str) -> UnsavedText:
 
 
 def _may_add_row(work: Workspace, typed: TypedText) -> bool:
-    """A row that was emptied in this window is still on its page. A deleted one stays deleted."""
+    """Whether typing may create a missing row.
+
+    A row that was only emptied in this window is still on the page, so it may return. A deleted row stays deleted.
+    """
     if typed.place.startswith("overview.custom_fields."):
         return True
     row_place = typed.place.rpartition(".")[0]

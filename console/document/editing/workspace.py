@@ -35,7 +35,7 @@ class Workspace:
         self.replace_draft(Draft(record, identities))
 
     def collect_nodes(self) -> None:
-        """Make what the nodes hold now the draft."""
+        """Rebuild the draft from the current values of the nodes."""
         lists: dict[str, list[str]] = {}
         record = self._collect(self.root, lists)
         if answered_nodes := list(_iter_newly_answered(self.root)):
@@ -95,7 +95,10 @@ class Workspace:
                     raise Conflict(f"{self.name_author(later_edit)} changed {node.label} meanwhile.", "Read it first.")
 
     def require_seen_order(self, items: Node) -> None:
-        """Even the author's own move may not be on their page yet, so that the next row is another one here."""
+        """Refuse a paste if rows have moved since the page was drawn, because its cells would land in other rows.
+
+        That includes the author's own move, which their page may not show yet.
+        """
         seen_order = draft_history.rebuild(self.revision, self.edit.seen_edits).lists.get(items.id, [])
         if [row.identity for row in items if row.identity in seen_order] != seen_order:
             raise Conflict(
