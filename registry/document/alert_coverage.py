@@ -1,4 +1,4 @@
-"""Each alert of a record with those whom it is meant for, and the checkboxes of each route."""
+"""The alerts of a record with their receivers, and the checkboxes of each route."""
 
 import zlib
 from dataclasses import dataclass
@@ -53,7 +53,7 @@ def compute_checksum(route: AlertRoute) -> str:
 
 
 def list_rows(record: DesignRecord, matching: WordMatching) -> list[AlertRow]:
-    """A record that states neither an alert nor a route has none."""
+    """Return each alert with its receivers, or nothing if the record states neither an alert nor a route."""
     plan = matching.plan(record)
     if not record.monitoring.alert_routes and all(alert.signal is SYNTHETIC_CHECK for alert in plan.alerts):
         return []

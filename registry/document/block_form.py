@@ -25,7 +25,7 @@ class BlockForm:
     names: Names
     focus: Node | None = None
     added: set[Node] = field(default_factory=set)
-    """What stood behind *Add* when the block was opened. It stays there, so that nothing moves while it is typed."""
+    """The fields that were under *Add* when the block was opened. They stay there, so nothing moves during typing."""
     unsaved: dict[Node, UnsavedText] = field(default_factory=dict)
     remarks: list[str] = field(default_factory=list)
 

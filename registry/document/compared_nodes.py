@@ -43,7 +43,7 @@ class ComparedNode(DocumentNode):
 
     @property
     def _renamed_value(self) -> Any:
-        """What it would be if nothing but names had changed."""
+        """The earlier value with only the renames applied."""
         address = self.earlier_address
         return addresses.get(self._renames.renamed, address) if address else self.earlier
 

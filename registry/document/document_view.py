@@ -124,7 +124,7 @@ class DocumentView:
 
     @cached_property
     def consequences_by_block(self) -> dict[str, list[Consequence]]:
-        """Each stands beside the change that is nearest to its cause."""
+        """The consequences by block. Each is shown beside the change that is nearest to its cause."""
         groups = defaultdict(list)
         consequences = assess(self.before, self.record, matching=self.word_matching) if self.before else []
         for consequence in withhold_praise(consequences, self.before, self.record):
@@ -158,7 +158,7 @@ class DocumentView:
 
     @cached_property
     def remark_checksums(self) -> dict[str, str]:
-        """By the place of each block with remarks. They tell which margins an edit elsewhere has changed."""
+        """A checksum of each block's remarks, by its place, to find the margins that an edit elsewhere has changed."""
         return {}
 
     @cached_property
@@ -192,7 +192,7 @@ class DocumentView:
 
     @cached_property
     def promises_by_block(self) -> ByBlock[Promise]:
-        """Only for the version that production serves."""
+        """The promises of each block. Only the version that production serves has any."""
         return {}
 
     @cached_property
@@ -207,7 +207,7 @@ class DocumentView:
 
     @cached_property
     def scenario_results(self) -> dict[str, Any] | None:
-        """None if there can't be any yet."""
+        """The results of the test scenarios, or None if none are expected yet, as for a draft."""
         return None
 
     def build_link(self, page: str, *arguments: str) -> str:

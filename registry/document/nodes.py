@@ -15,7 +15,7 @@ NEW_ROW = "~new"
 
 
 class Node(AnsweredNode):
-    """Templates walk it by field names. `blocks.listing.build_tree` makes the nodes of a record."""
+    """A place in the record, whose children templates reach by field name. `blocks.listing.build_tree` makes them."""
 
     BLOCKS: ClassVar[Mapping[str, "Block"]]
     OUTER_PATTERNS: ClassVar[set[str]]
@@ -74,7 +74,7 @@ class Node(AnsweredNode):
             yield from child.walk_blocks()
 
     def find_block(self) -> "Node":
-        """Return the block that shows this place. For a mere group of blocks, that is its first."""
+        """Return the block that shows this place. For a group that only contains blocks, return the first of them."""
         if not self.is_block and self.spec.kind == "group" and not self.own_children:
             return self.children[0].find_block()
         return next((node for node in self.walk_up() if node.is_block), None) or self.children[0]
@@ -132,7 +132,7 @@ class Node(AnsweredNode):
         return self._add_contract(self.find_block().block_title)
 
     def _add_contract(self, name: str) -> str:
-        """Only a record with several contracts needs it."""
+        """Prefix the name with its contract, if the record has several."""
         contract = self.contract
         if contract and contract is not self.find_block() and contract.parent and len(contract.parent.children) > 1:
             return f"{contract.short_title}, {name}"
@@ -237,7 +237,7 @@ class Block:
         return ()
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
-        """Spread a typed value that says more than its field. Return remarks on what was left out.
+        """Fill the other fields that a typed value implies. Return remarks on what was left out.
 
         `node.stored` is still the block as it was before.
         """

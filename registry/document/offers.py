@@ -20,7 +20,7 @@ class BlockOffer:
 
     @property
     def checksum(self) -> str:
-        """The button names it, so that nothing else is inserted than what was shown."""
+        """The button sends this checksum, so that only the values that were shown can be inserted."""
         return f"{zlib.crc32(ascii(self.offer.content).encode()):x}"
 
     def build_preview(self) -> Node:

@@ -25,7 +25,7 @@ class ContractList(ListBlock):
 
 class ContractBlock(Block):
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
-        """Whether a write is safe to repeat decides how many attempts it gets."""
+        """Also redraw the retries after a change of idempotency, which decides how many attempts a write gets."""
         if ".idempoten" in changed_id:
             return [node, node["policy"]["retry"], *node["policy"]["operations"]]
         return [node]

@@ -56,7 +56,7 @@ class OperationBlock(Block):
         return super().summarize(node)
 
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
-        """Each names the headers that the others lack."""
+        """Redraw all operations after a header has changed, because each only lists the headers that aren't shared."""
         if node.parent and ".headers." in changed_id:
             return node.parent.children
         return [node]

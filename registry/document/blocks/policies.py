@@ -31,7 +31,7 @@ class PolicyBlock(Block):
     is_row: bool = True
 
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
-        """The pictures of a call, and the settings that differ from the contract's, show more of a policy."""
+        """Also redraw the blocks that use other parts of the policy: the time lines, operations and environments."""
         assert node.contract
         policy = node.contract["policy"]
         return [node, policy["retry"], policy["timeouts"], *policy["operations"], *policy["environments"]]
@@ -97,7 +97,7 @@ class RetryBlock(PolicyBlock, BackoffBlock):
 
 class BreakerBlock(PolicyBlock):
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
-        """The sentence asks for a percentage, but many breakers count failures in a row."""
+        """Move a count of failures in a row, typed where the page asks for a percentage, to its own field."""
         percent = node["failure_percent"]
         if percent.problem and (count := _IN_A_ROW.fullmatch((percent.typed or "").strip())):
             typed_values.read_text(node["consecutive_failures"], count[1], names)

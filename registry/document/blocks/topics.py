@@ -7,7 +7,7 @@ from registry.document.nodes import Block, Node
 
 class TopicTable(Block):
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
-        """Retries name their topic, its dead-letter queue and its order."""
+        """Also redraw the topics' retries, whose text names the topic, its dead-letter queue and its ordering."""
         blocks = [node]
         for topic in node.root["topics"]:
             if topic["retry"].is_stated or changed_id == topic["name"].id:

@@ -34,7 +34,7 @@ class ListedChange:
     anchor: str
     difference: SafeString
     followers: tuple["ListedChange", ...] = ()
-    """What nobody decided separately, such as the references to a renamed topic."""
+    """The changes that only follow from this one, such as the references to a renamed topic."""
 
 
 def list_changes(view: DocumentView) -> list[ListedChange]:

@@ -59,7 +59,7 @@ def join_placeholders(html: str, view: DocumentView, chapter: Chapter) -> SafeSt
 
 
 def draw_line(view: DocumentView, chapter: Chapter, titles: str) -> SafeString:
-    """A comparison inside another page has only its changes."""
+    """Draw the link that unfolds unchanged blocks. A comparison that is embedded in another page has none."""
     if not view.own_url:
         return SafeString()
     line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'

@@ -25,7 +25,10 @@ _WITHOUT_ANSWERS = re.compile(
     r"answers|notes|attachments|overview\.(type|criticality|custom_fields|links)"
     r"|.*\.policy\.(operations|environments)|.*\.(protocol|method|path|consumer|provider|role|published_by|status)$"
 )
-"""Without most of these, a record means nothing. An empty setting of an environment means that of its contract."""
+"""Fields that take no answer such as "not known".
+
+Most are essential to a record. An environment's setting already has a meaning while it is empty: the contract's value.
+"""
 _CELLS_THAT_NAME_THINGS = ("team", "contact", "dead_letter", "consumer_groups", "broker", "producer", "target", "key")
 
 
@@ -39,7 +42,10 @@ def takes_answer(node: Node) -> bool:
 
 
 def takes_words(node: Node) -> bool:
-    """Counted retries need their other numbers, or the record can't be submitted."""
+    """Whether free text may replace the value. Of the retry settings, only `max_retries` allows that.
+
+    Once it is a number, the other retry settings need numbers too, or the record can't be submitted.
+    """
     if node.spec.name == "max_retries":
         return takes_answer(node)
     is_limited = node.spec.quantity is not None or node.spec.name == "idempotency_header"

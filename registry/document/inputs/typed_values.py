@@ -42,7 +42,7 @@ def read_text(node: Node, text: str, names: pickers.Names) -> None:
 
 
 def _means_zero(node: Node, text: str) -> bool:
-    """No data loss and no retries are values, whereas no rotation isn't one every 0 seconds."""
+    """Whether "none" means 0 in this field. It does for data loss or retries, but not for an interval of rotation."""
     return (
         node.spec.name in ("rto", "rpo", "max_retries", "max_lag_seconds", "lasting") and text.strip().lower() == "none"
     )

@@ -221,7 +221,7 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
 
 
 def _retries_only_refusals(contract: Contract, retry: Retry) -> bool:
-    """Then it doesn't matter whether a call is safe to repeat."""
+    """Whether only 429 is retried. In that case, it doesn't matter whether a call is safe to repeat."""
     is_only_status = retry.retry_on_statuses == (429,) and not retry.retry_on_network_errors
     return is_only_status and repeats.retries_refusals(contract, retry)
 

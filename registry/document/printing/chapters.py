@@ -33,7 +33,7 @@ from registry.formats.exporters.printing.pictures import build_generated_diagram
 LEVELS = {"h2": 1, "h3": 2, "h4": 3}
 BLOCK_TAGS = (*LEVELS, "h5", "section", "div", "details", "p", "dl", "table")
 UNTITLED_BLOCKS = ("parties", "overview.custom_fields")
-"""On paper, they would seem to belong to the heading before them."""
+"""Blocks that only get a heading on paper, where they would otherwise seem to belong to the previous one."""
 GROUPED_BLOCKS = ("contracts.*.policy.", "contracts.*.operations.", "contracts.*.definition.frames.")
 MAX_KEPT_LINES = 25
 
@@ -167,7 +167,7 @@ def _is_block(element: PageElement) -> bool:
 
 
 def _keep_with_next(blocks: list[Block]) -> list[Block]:
-    """Let no page end between values and the words that limit them. Of a long block, that holds for its end."""
+    """Prevent a page break between values and the text that restricts them, for the last `MAX_KEPT_LINES` lines."""
     kept: list[Block] = []
     line_count = 0
     for block in reversed(blocks):

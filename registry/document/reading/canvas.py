@@ -13,7 +13,7 @@ from registry.document.reading.drawing import Drawing
 
 @dataclass(slots=True)
 class Canvas:
-    """It lasts for one drawing of one block. The view and its nodes stay as they are."""
+    """The state while one block is drawn once, so that drawing needn't change the view or its nodes."""
 
     drawing: Drawing
     placed: set[Node] = field(default_factory=set)

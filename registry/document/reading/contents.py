@@ -53,7 +53,7 @@ def shows_policy(contract: Node, view: DocumentView) -> bool:
 
 
 def list_interfaces(view: DocumentView) -> list[Entry]:
-    """Return the endpoints and events. A contract that is folded, or lists no operations, stands for itself."""
+    """Return the endpoints and events. A contract that is folded or has no operations gets a single entry."""
     nodes = []
     for contract in view.root["contracts"]:
         if contract in view.folded_contracts:

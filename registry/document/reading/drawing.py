@@ -38,7 +38,7 @@ class Drawing:
 
     @property
     def protocol(self) -> str | None:
-        """Outside a contract, only a record of nothing but files has one."""
+        """The protocol of the block's contract. Outside a contract, it is "file" if the record only transfers files."""
         if contract := self.node.contract:
             protocol: str | None = contract.stored.protocol
             return protocol
@@ -82,7 +82,7 @@ class Drawing:
 
     @property
     def fits_protocol(self) -> bool:
-        """What a rule asks for stays on offer."""
+        """Whether the block applies to the protocol. One with a finding always does, so that it can be filled in."""
         return self.node.spec.applies_to(self.protocol) or self.node.address in self.view.findings_by_block
 
     @property
@@ -102,7 +102,7 @@ class Drawing:
 
     @cached_property
     def shows_everything(self) -> bool:
-        """A review never folds a change, and in a first version everything is one."""
+        """Whether nothing in the block is folded. A review never folds a change, and all of a first version is new."""
         view = self.view
         if self.form or view.is_on_paper or (view.is_for_review and view.before is None) or has_changes(self.node):
             return True

@@ -79,7 +79,7 @@ def describe_custom_field(node: Node, definition: Definition) -> dict[str, Any]:
 
 
 def _is_saved_on_leaving(node: Node) -> bool:
-    """Half a name is never saved, because other values would follow it."""
+    """Whether the field is only saved when it loses the focus. Other values would follow a half-typed name."""
     is_key = node.parent is not None and node.spec.name == node.parent.spec.inner.KEY
     return is_key or bool(node.spec.suggestions) or node.spec.name in _NAMES_WITH_EFFECTS
 

@@ -24,7 +24,7 @@ class LiveDifferences:
     sentences: dict[str, str] = field(default_factory=dict)
     """By the address of a value, such as "live in Production: 0"."""
     behind: dict[str, list[Environment]] = field(default_factory=dict)
-    """By older version, where it is served. The values that only its age explains have no sentence."""
+    """The environments that serve each older version. Values that only differ for that reason get no sentence."""
 
 
 def load_differences(integration: Integration, record: DesignRecord, content_hash: str) -> LiveDifferences:

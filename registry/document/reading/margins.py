@@ -55,7 +55,7 @@ def render_margin(canvas: Canvas) -> SafeString:
 
 
 def _follows_blank(node: Node, canvas: Canvas) -> bool:
-    """Whether a value is only asked for once its block has any, or once its limit is stated."""
+    """Whether something else has to be filled in first: the limit of an action, or any value of an empty block."""
     if node.parent and node.spec.name in LIMITS_BY_ACTION:
         return node.parent[LIMITS_BY_ACTION[node.spec.name]].address in canvas.blank_addresses
     return bool(canvas.blank_addresses) and not canvas.drawing.node.is_stated

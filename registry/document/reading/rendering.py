@@ -101,7 +101,7 @@ def _render_body(canvas: Canvas) -> SafeString:
 
 
 def _render_line(drawing: Drawing) -> SafeString:
-    """A template would take longer for 200 of these than for the rest of the page."""
+    """Render a folded block as one line. With a template, 200 lines would take longer than the rest of the page."""
     if not drawing.view.own_url:
         return format_html('<p class="folded-line" id="{}">{}</p>', drawing.node.anchor, drawing.title)
     return format_html(

@@ -70,7 +70,7 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
 
 
 def count_blanks(html: str) -> int:
-    """Count them as the script does. Users' text can't look like one, because its angle brackets are escaped."""
+    """Count the blanks as the script does. Users' text can't match, because its angle brackets are escaped."""
     return len(_BLANK.findall(html))
 
 

@@ -40,7 +40,7 @@ def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_L
 
 
 def keep_indents(html: SafeString) -> SafeString:
-    """Put each field with a long text into a box, so that it wraps beside its indent. Deeper ones lack the room."""
+    """Give each field with a long string a hanging indent. Deeply nested fields have no room for one."""
 
     def wrap(line: re.Match[str]) -> str:
         indent, key, text = line.groups()
@@ -70,7 +70,7 @@ def _mark_tokens(text: str) -> str:
 
 
 def _mark_json_tokens(text: str) -> str:
-    """Do the same for formatted JSON without a call per token: take the strings out, mark the rest, put them back."""
+    """Highlight formatted JSON without a call per token: take the strings out, mark the rest, and put them back."""
     parts = _JSON_STRING.split(text)
     outline = _JSON_NUMBER.sub(r'<span class="n">\g<0></span>', "$".join(parts[::2]))
     for word in ("true", "false", "null"):
