@@ -71,7 +71,7 @@ class ShorterTimeout(Change):
         return " ".join([f"{counted.span}, {slower}.", *doubts])
 
     def find_loss(self, counted: CountedCalls) -> Loss | None:
-        """The counts can't tell how long connecting took, so that timeout only has its sentence."""
+        """Return None for a connect timeout, because the counts don't show how long connecting took."""
         lost = counted.count_lost(self.limit_ms, is_whole_call=self.is_whole_call, applies_to_all=self.applies_to_all)
         return None if self.is_for_connecting else Loss(counted, *lost, "timed out")
 
@@ -101,7 +101,7 @@ class FewerRetries(Change):
     kept_retries: int
 
     def find_loss(self, counted: CountedCalls) -> Loss:
-        """Each call that would be lost made more retries than are kept."""
+        """Return an upper bound: each call that would have failed used more retries than the new limit allows."""
         most = min(
             counted.retries // (self.kept_retries + 1), counted.rescued + counted.mixed_calls - counted.mixed_failures
         )

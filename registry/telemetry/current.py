@@ -17,7 +17,7 @@ BROKEN_SHARE = 0.1
 REFUSED_SHARE = 0.9
 MIN_FAILURES = 5
 MIN_EVIDENCE = 3
-"""So many calls in a row, or so many that were expected and didn't come, are no accident."""
+"""The number of calls that rules out chance, whether they came in a row, or were expected and didn't come."""
 FEW_CALLS = 50
 """Fewer calls are counted out instead of given as a percentage."""
 JUST_VANISHED_S = 3_600
@@ -72,7 +72,7 @@ class Reading:
     doubt: str = ""
     source: str = ""
     pair: str = ""
-    """The same for contracts whose calls can't be told apart."""
+    """A key that is equal for contracts whose calls can't be told apart."""
     contract: str = ""
     environment_id: int = 0
     open_breakers: int = 0
@@ -108,7 +108,7 @@ class Reading:
 
     @property
     def has_recovered(self) -> bool:
-        """Whether so many calls went well that some of them would have failed before."""
+        """Whether so many calls in a row succeeded that several would have failed at the earlier error rate."""
         earlier_calls = self.calls - self.good_streak
         return earlier_calls <= 0 or self.good_streak * self.failed / earlier_calls >= MIN_EVIDENCE
 
@@ -129,7 +129,7 @@ class Reading:
 
     @property
     def is_known(self) -> bool:
-        """Success has to be shown. Failures that were counted stand, whatever else is in doubt."""
+        """Whether the reading can be relied on. A doubt rules out success, but doesn't cancel many counted failures."""
         return not self.doubt or self.has_many_failures
 
     @property

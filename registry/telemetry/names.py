@@ -41,7 +41,7 @@ class Matcher:
 
 
 class Address(NamedTuple):
-    """A name without its decoration, and the parts of that which tell providers of one name apart."""
+    """A bare service name, with the namespace and port that tell providers of the same name apart."""
 
     name: str
     namespace: str = ""
@@ -72,7 +72,7 @@ def find_pattern(name: str) -> str:
 
 
 def is_nameless(name: str) -> bool:
-    """Whether no system could be called so."""
+    """Whether the name identifies no system, such as localhost, an IP address or the name of a pod."""
     plain = parse_address(name).name
     return name == NO_NAME or plain == "localhost" or bool(find_pattern(plain) or _ADDRESS.fullmatch(plain))
 

@@ -121,7 +121,7 @@ class Summary:
         return 0
 
     def estimate_share_slower(self, limit_ms: float) -> Range:
-        """Return the share of calls that took longer. Needs buckets. Calls are assumed to be even within a bucket."""
+        """Return the share of calls that took longer. Needs buckets, and assumes an even distribution within each."""
         certain = likely = possible = 0.0
         for (low, high), calls in self.buckets.items():
             if low >= limit_ms:

@@ -85,7 +85,7 @@ class Dialect:
     """How to load the configuration and what that does, in one sentence."""
     write: "Callable[[Settings], Rendering]"
     is_supported: bool = False
-    """Whether it is kept up with new settings. The others report those as losses."""
+    """Whether new settings are added to this dialect. Other dialects report them as losses."""
     is_tested: bool = True
     """Whether the registry's tests run the file in the real program."""
     shares_names: bool = True

@@ -159,7 +159,10 @@ def _can_match(path: str) -> bool:
 
 
 def _fits_regex(path: str) -> bool:
-    """Estimate the instructions from above. K and S take more, because Unicode has a third case of each."""
+    """Whether the path's regular expression is within Envoy's limit, by an upper estimate of its instructions.
+
+    K and S need more instructions, because Unicode has a third case variant of each.
+    """
     literal, parameters = PARAMETERS.subn("", path.lower())
     size = 10 + len(literal) + 10 * parameters + 3 * (literal.count("k") + literal.count("s"))
     return is_plain(path) and size <= MAX_REGEX_SIZE

@@ -49,7 +49,7 @@ class Repeats:
         return not self.never and not self.with_key
 
     def limit_to(self, other: "Repeats") -> "Repeats":
-        """Return what both allow, for the methods of this one."""
+        """Return the stricter of the two permissions for each method of `self`."""
         permissions = dict(self.permissions)
         for method in permissions.keys() & other.permissions.keys():
             permissions[method] = min(permissions[method], other.permissions[method])
@@ -100,7 +100,7 @@ def read_operation_repeats(contract: Contract, operation: Mapping[str, Any]) -> 
 
 
 def limit_repeats(repeats: Repeats, contract: Contract, operations: Iterable[Mapping[str, Any]]) -> Repeats:
-    """Return what is left if calls of these operations, and of the contracts at the same address, may be among them."""
+    """Restrict `repeats` to what is also safe for these operations, and for other contracts at the same address."""
     for operation in operations:
         repeats = repeats.limit_to(read_operation_repeats(contract, operation))
     for other in contract.shadowed:
@@ -111,7 +111,7 @@ def limit_repeats(repeats: Repeats, contract: Contract, operations: Iterable[Map
 
 
 def take_repeats(contract: Contract) -> Repeats:
-    """Return what a file may repeat that sees methods and headers, but no paths."""
+    """Return which calls may be repeated by a program that can match methods and headers, but not paths."""
     designed = read_repeats(contract)
     repeats = limit_repeats(designed, contract, list_forbidden(contract))
     note_repeats(contract, designed, repeats, describe_prohibition(contract))

@@ -57,7 +57,7 @@ class LiveState:
     stopped_retries: Collection[str] = ()
     """The contracts whose retries an override has stopped."""
     paging_doubt: str = ""
-    """Stands in place of the alert system."""
+    """A warning that alerts may reach nobody. It replaces the name of the alert system."""
 
 
 NO_LIVE_STATE = LiveState({}, {})

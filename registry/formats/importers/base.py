@@ -67,14 +67,14 @@ class Setting(NamedTuple):
 
 
 class SettingBlock(NamedTuple):
-    """The live values below one heading of a design document, and the other words around them."""
+    """The live values below one heading of a design document, and the surrounding text that may restrict them."""
 
     title: str
     settings: list[Setting]
     rows: list[Setting]
-    """The settings and the other words, in the order of the document."""
+    """The settings and the surrounding text, in the order of the document."""
     word_lines: tuple[int, ...]
-    """The lines with other words, among which may be those of its settings."""
+    """The lines of the surrounding text. A setting's own line may be among them."""
     is_policy: bool
 
     @property
@@ -104,7 +104,7 @@ class Description:
     reference: Callable[[], Iterable[Entry]] = field(compare=False)
     build_api: Callable[[], DescribedApi] | None = field(compare=False)
     archive_name: str | None = ""
-    """That of its `Folder`, if the folder was read as a whole."""
+    """The `archive_name` of its `Folder`, if the folder was read as a whole."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,7 +174,10 @@ class ImportOptions:
     guesses_units: bool = False
     """Whether a time without a unit gets that of its field, as in 0.5.0. A program can't be asked."""
     ticked_lines: Collection[int] | None = None
-    """The lines whose live values a person takes despite other words. None takes all, and lists their words."""
+    """The lines whose live values the user has accepted, although the surrounding text may restrict them.
+
+    None accepts all values, and quotes that text in the report.
+    """
     find_slugs: Callable[[str, str], list[str]] | None = None
     """Returns the catalog's "systems", "teams" or "environments" that a name may mean."""
 

@@ -31,7 +31,10 @@ def replace_policies(contract: Values, policies: list[Values]) -> Values:
 
 
 def list_keyless_writes(contract: Values) -> list[Values]:
-    """If no operation declares a key, people have stated the contract's header for all of them."""
+    """Return the writes that don't declare the contract's idempotency header.
+
+    If no operation declares a key, someone has stated the header for all of them, so none is returned.
+    """
     key_header = contract.get("idempotency_header")
     operations = contract.get("operations") or []
     declared_names = set().union(*map(_list_header_names, operations))

@@ -32,7 +32,7 @@ def align_environments(record: Values, old: Values, new: Values) -> tuple[Values
 
 
 def list_successor_urls(record: Values, old: Values, new: Values) -> list[str]:
-    """Of two aligned states, return the new URLs of the servers that the record has."""
+    """Return the new URLs of the servers that the record has. `old` and `new` come from `align_environments`."""
     urls = []
     for contract in new.get("contracts") or []:
         record_urls, old_urls = (_get_urls(document, contract.get("name")) for document in (record, old))

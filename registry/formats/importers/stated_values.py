@@ -1,4 +1,7 @@
-"""Takes out what an importer has made up for an API description. Programs rely on those values, but people don't."""
+"""Removes the values that an importer has invented for an API description.
+
+Existing programs rely on those values, so they are only removed for people.
+"""
 
 import copy
 import json

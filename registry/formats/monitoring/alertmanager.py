@@ -24,7 +24,10 @@ REGISTRY = "integration registry"
 GROUP_BY = ["integration", "environment", "alertname", "severity"]
 _NAMES = {*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM))}
 ALWAYS_MATCHED = _NAMES - {REFUSED_CALLS.alert, MISSING_DATA.alert}
-"""A route only names other alerts if it has them. Changed matchers would give each open incident a new key."""
+"""The alert names that every route matches. Other names are only added to routes that have such an alert.
+
+Changed matchers would give each open incident a new key.
+"""
 _LINK = "{{ or .Annotations.problem .Annotations.record }}"
 _RESOLVED = '{{ if eq .Status "resolved" }}Resolved: {{ end }}'
 _CURRENT = "or .Alerts.Firing .Alerts"
@@ -117,7 +120,7 @@ class SharedOutages:
                 self.by_audience[subject.providers[0], receiver].append(member)
 
     def merge(self) -> Iterator[dict[str, Any]]:
-        """Yield the shared routes, and take what they replace out of the integrations' own."""
+        """Yield the shared routes, and remove the routes that they replace from each integration."""
         for candidates in self.by_audience.values():
             covered = list(itertools.chain.from_iterable(member.covered for member in candidates))
             metrics, severities = map(set, zip(*_collect_pairs(covered), strict=True))

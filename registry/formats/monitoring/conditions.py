@@ -14,7 +14,7 @@ MIN_TIMED_CALLS = 20
 
 
 def build_condition(subject: Subject, alert: Alert) -> str:
-    """Return the alert's expression, so that a few calls wake nobody."""
+    """Return the alert's expression. Alerts about calls need a minimum count, so that a few calls page nobody."""
     labels = "environment" if alert.metric == BUDGET else "environment, contract"
     if alert.is_about_failures:
         failures = f"{RECENT_FAILURES}{subject.selector}"

@@ -31,7 +31,7 @@ class ServedVersion:
     version: str
     record: DesignRecord
     is_rolled_out: bool = False
-    """Whether only some instances have it, beside the environment's other version."""
+    """Whether its rollout is under way, so that other instances still have the environment's previous version."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -42,7 +42,7 @@ class Source:
     calls: tuple[str, ...]
     latency: tuple[str, ...] = ()
     errors: tuple[str, ...] = ()
-    """These three have alternatives, each a metric with its matchers and without the closing brace."""
+    """`calls`, `latency` and `errors` list alternatives: metrics with their matchers, without the closing brace."""
     outcomes: Outcomes = field(default_factory=Outcomes)
     """How labels tell failures, unless these have a metric of their own in `errors`."""
     left_out: tuple[tuple[str, str], ...] = ()

@@ -41,7 +41,7 @@ class Variant:
 
 
 def list_variants(subject: Subject) -> list[Variant]:
-    """Return that of production, then those of environments that differ from it, then those of rollouts."""
+    """Return production's variant, then those of environments that differ from it, then those of rollouts."""
     main = subject.as_served_in(subject.production)
     main_plan = build_plan(main)
     others = []

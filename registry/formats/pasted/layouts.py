@@ -79,7 +79,7 @@ class _Reader:
             self._add(self._read_texts(row, cells) | self._read_positions(cells))
 
     def _is_sum(self, cells: dict[str, str], texts: list[str]) -> bool:
-        """A trailer's field may be called Total too."""
+        """Whether the row is the layout's total. The name isn't enough: a trailer may have a field called Total."""
         if not self.sections or not _TOTAL.fullmatch(texts[0]):
             return False
         return "start" in cells or cells["length"] == str(sum(plain["length"] for plain in self.sections[-1].fields))

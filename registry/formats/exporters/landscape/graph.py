@@ -127,9 +127,9 @@ class Link:
     observed_load: str = ""
     """Set for calls that run without a design."""
     versions: tuple[Agreement, ...] = field(default=(), compare=False)
-    """All that have this line. `agreements` has one of each integration."""
+    """All versions that have this line. `agreements` has only one for each integration."""
     needs: tuple[Need, ...] = field(default=(), compare=False)
-    """Those of all flows on this line. With middleware, they also name places beyond its ends."""
+    """The dependencies of all flows on this line. With middleware, they also name places beyond its ends."""
 
     @property
     def key(self) -> str:

@@ -18,8 +18,8 @@ MAX_UNWRAPPED_LENGTH = 12
 LABEL_SIZE = 12
 LABEL_LINE = 15
 STATUS_WIDTHS = {"call": 98, "message": 106, "undirected": 106}
+"""The width reserved for any live state, so that the layout doesn't depend on the state."""
 MERMAID_LINES = {"call": "-->", "message": "-.->", "undirected": "-.-"}
-"""The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
 SHAPES: dict[str, Shape] = {"system": "box", "topic": "queue", "team": "box"}
 Address = Callable[[MapNode | Link], str]
@@ -150,7 +150,7 @@ def _wrap_name(name: str) -> list[str]:
 
 
 def _has_status_label(graph: Graph, link: Link) -> bool:
-    """The state of a topic is written where it is read, and not where it is written."""
+    """Whether the line shows a live state. A topic's state is only shown on the lines to its readers."""
     return link.is_in_force and graph.places[link.end].kind != "topic"
 
 

@@ -33,7 +33,7 @@ def _leads_on(block: Block) -> bool:
 
 
 def _find_start(blocks: list[Block], index: int) -> int:
-    """Take its headings along, and a short introduction."""
+    """Return the landscape page's first block, so that a wide block keeps its headings and a short introduction."""
     start = index
     while start and blocks[start - 1].kind == "paragraph" and _is_short(blocks[start - 1 : index]):
         start -= 1
@@ -43,7 +43,7 @@ def _find_start(blocks: list[Block], index: int) -> int:
 
 
 def _find_end(blocks: list[Block], index: int) -> int:
-    """Take along what follows, until half of the page is filled."""
+    """Return the end of the landscape page, which takes the following blocks until it is half full."""
     end = index + 1
     while end < len(blocks) and blocks[end].size[1] <= LANDSCAPE_MM[1]:
         if not _is_short(blocks[index:end]) and not _leads_on(blocks[end - 1]):

@@ -34,7 +34,7 @@ class Vocabulary(NamedTuple):
 
 
 class Ledger:
-    """`origins` has the line, field and value of what the reader took. Only values that the record has are believed."""
+    """`origins` has the line, field and value of all that was imported. Only values that are in the record count."""
 
     def __init__(
         self, document: dict[str, Any], title: str, origins: Iterable[tuple[int, str, Any]], report: Iterable[Note]
@@ -71,7 +71,7 @@ class Ledger:
 
     @functools.cached_property
     def exported_lines(self) -> set[str]:
-        """A line that the exporter writes for this record says nothing else than the record."""
+        """The lines of the record's own export. An equal line in the document says nothing that the record lacks."""
         text = write_markdown(documents.parse(self.document), Cover("", "", "", "", ""))
         return set(map(_to_key, text.split("\n")))
 

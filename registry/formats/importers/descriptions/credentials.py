@@ -46,7 +46,7 @@ class Credentials:
         self.chosen: list[Path] = []
 
     def read(self, demands: list[Demand]) -> dict[str, Any]:
-        """Return the way that most demands accept, with the scopes that they need."""
+        """Return the authentication that most of these operations or servers accept, with the scopes that they need."""
         offers = [self._list_choices(demand) for demand in demands]
         self.chosen = self._choose(offers)
         if not self.chosen:

@@ -103,7 +103,7 @@ def _convert_operation(original: Operation, source: Source, parent: str = "") ->
 
 
 def _list_converted_parts(operation: Operation, source: Source) -> Iterator[Any]:
-    """Yield what the rules read only as a copy, and the parameters of the path that the operation replaces."""
+    """Yield the parts that rules never read directly: overridden parameters, and what is converted from Swagger."""
     own_parameters = [as_dict(source.follow(parameter)) for parameter in as_list(operation.value.get("parameters"))]
     own_names = [(parameter.get("in"), parameter.get("name")) for parameter in own_parameters]
     for parameter in map(source.follow, as_list(as_dict(operation.item).get("parameters"))):

@@ -186,7 +186,7 @@ class _Inliner:
         return {name: self._convert(schema, (*chain, reference), depth + 1) for name, schema in properties.items()}
 
     def _find_pointer(self, value: dict[str, Any]) -> str:
-        """A file's address usually names the file itself. The comparison of descriptions reads it so too."""
+        """Resolve a `$ref`. A `file:` URL usually means the same file, as the comparison of descriptions assumes."""
         reference = self._schema_names.to_pointer(value["$ref"])
         address, _, fragment = reference.partition("#")
         if address.startswith("file:") and fragment:

@@ -48,7 +48,7 @@ def follows_template(headings: Sequence[Heading], marked_headings: Sequence[Head
 
 
 def format_title(heading: Heading) -> str:
-    """A title is plain text, so it says what is struck in the words of the printed document."""
+    """Return a heading as plain text. Struck-through words become `[deleted: …]`, as in the printed document."""
     title = _STRUCK.sub(lambda mark: rf"\[deleted: {mark[1]}\]" if mark[1] else mark[0], heading.title)
     return to_plain_text(f"{heading.number} {title}")
 

@@ -48,7 +48,7 @@ class LiveValue(NamedTuple):
 
 
 class Frame(NamedTuple):
-    """Lines such as the header of a table, which are used if all of their content is."""
+    """Structural `lines`, such as a table's header. They count as imported once all lines of their `content` are."""
 
     lines: tuple[int, ...]
     content: tuple[int, ...]

@@ -19,7 +19,11 @@ _WORDS = re.compile(r"(?!\s*(?:```|~~~)).*\w")
 
 
 def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Iterator[SettingBlock]:
-    """Yield the live values by heading. Those with other words are withheld unless ticked, or listed for a program."""
+    """Yield the live values by heading.
+
+    A value that the surrounding text may restrict is left out unless the user has ticked it. A program can't tick, so
+    it gets all values, and the report quotes that text.
+    """
     ticked_lines = reader.options.ticked_lines
     _collect_words(reader, excluded)
     mentions: dict[tuple[str, str], list[int]] = defaultdict(list)

@@ -66,11 +66,11 @@ class MarkdownReader(TableReader):
         self.offered_names: dict[int, str] = {}
         """By line, the contracts whose heading is struck or too long for a name. They may be retired."""
         self.further_responses: list[tuple[Values, Values]] = []
-        """Of `200 / 201`, the second response with the first, whose body it gets."""
+        """For a line such as `200 / 201`: each further response, with the first response, whose body it shares."""
 
     @property
     def implies_values(self) -> bool:
-        """The registry's own exports state every value."""
+        """Whether to fill in values that the text only implies. The registry's own exports state every value."""
         return not self.is_export
 
     def finish(self, groups: Iterable[Group]) -> ImportResult:

@@ -34,7 +34,7 @@ def has_remark(place: str, row: Values) -> bool:
 
 
 def move_remark_to_notes(error_row: Values) -> None:
-    """With its remark, a code would match no response."""
+    """Move a remark from an error code to the row's notes. Otherwise, the code would match no response."""
     code = error_row.get("code") or ""
     if len(code) <= MAX_CODE_LENGTH and (match := _CODE_WITH_REMARK.fullmatch(code)):
         error_row["code"] = match["code"]

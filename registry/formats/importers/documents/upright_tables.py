@@ -9,7 +9,7 @@ from .label_tables import is_header
 from .synonyms import to_template_columns
 
 LISTS_OF_FIELDS = ("columns", "parameters", "operation", "message headers", "custom fields")
-"""Their items may well be called Type or Description."""
+"""Lists in which a first column with words such as Type or Description names items, and doesn't hold labels."""
 _LABEL = re.compile(r"[A-Z][^._]{0,60}")
 _NAME_OR_NUMBER = re.compile(r"[a-z0-9]\S*|\w+[._]\S+")
 

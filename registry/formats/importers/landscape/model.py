@@ -103,7 +103,7 @@ class Landscape:
     """Whether a column may be taken for the protocol by its cells, and an unknown protocol leaves the sides open."""
     has_guessed_protocol: bool = False
     other_spellings: dict[str, str] = field(default_factory=dict)
-    """The slugs of numbers with and without the zeros that a workbook shows, each by the other."""
+    """Maps the slug of a number with the zeros that a workbook displays to its slug without them, and back."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
     integrations: dict[str, NewIntegration] = field(default_factory=dict)

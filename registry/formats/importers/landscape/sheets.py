@@ -166,7 +166,7 @@ def _build_row(cells: list[str], columns: dict[str, int], place: FilePosition) -
 
 
 def _get_identifier(row: Row) -> str:
-    """A running number would make a poor address."""
+    """Return the row's ID if it contains a letter. A serial number would make a poor slug."""
     return row["id"] if any(map(str.isalpha, row["id"])) else ""
 
 

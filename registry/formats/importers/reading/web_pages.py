@@ -86,7 +86,10 @@ def _find_language(block: Tag) -> str:
 
 
 def _find_index_sign(node: Tag, style: str) -> str:
-    """Offsets also serve the layout, so they only make an index of text that is attached to a word or number."""
+    """Return `^` for a superscript, `_` for a subscript, or "".
+
+    CSS offsets are also used for layout, so they only count for text that directly follows a word or number.
+    """
     sign = "_" if _LOWERED.search(style) else ""
     if _RAISED.search(style):
         sign = "^"
