@@ -10,7 +10,7 @@ from .record import DesignRecord
 from .record.notes import Note
 
 IMPORTED_HISTORY = "Original document: Document History"
-"""This note tells of earlier values."""
+"""The note with an imported change history. Its values are outdated."""
 MAX_STATEMENTS = 20
 SUBJECTS = {
     "timeouts": re.compile(r"time[ds]?[ -]?out|deadline"),

@@ -1,4 +1,4 @@
-"""Reads a route's condition as a person would. That only proposes a list, and never decides who gets an alert."""
+"""Interprets the free text of a route's condition. The result is only proposed, and never decides who gets an alert."""
 
 import re
 from collections.abc import Sequence

@@ -82,7 +82,7 @@ class WordMatching:
 
 
 def can_page_in(environment: AnyEnvironment, environments: Iterable[AnyEnvironment]) -> bool:
-    """PagerDuty only hears of production, unless no environment is marked as such."""
+    """Only production may page through PagerDuty, unless no environment is marked as production."""
     return environment.is_production or not any(other.is_production for other in environments)
 
 

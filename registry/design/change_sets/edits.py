@@ -144,7 +144,7 @@ def _provide_environment(rows: list[Any], environment: str) -> int:
 
 
 def _convert(value: Any, examples: list[Any]) -> Any:
-    """Read typed text as the number or the yes that the field takes. What is neither fails in the parser."""
+    """Convert typed text to the field's number or boolean. Other text is left for the record's parser to refuse."""
     if not isinstance(value, str):
         return value
     if isinstance(examples[0], bool):

@@ -1,4 +1,4 @@
-"""Makes the change from one value to another in a third: its items, its properties, or its part of a URL."""
+"""A three-way merge of one value: a list's items, a schema's properties, or the segments of a URL."""
 
 import json
 import re
@@ -15,7 +15,7 @@ _SETS_IN_SCHEMAS = ("required", "enum", "symbols", "aliases", "type")
 
 
 class Unclear(Exception):
-    """The third value has changed in the same place. The message says where."""
+    """The target has its own change in the same place. The message says where."""
 
 
 def is_unordered(spec: Spec | None) -> bool:

@@ -45,7 +45,9 @@ class Document:
             self._read_parts[id(part)] = part
 
     def mark_settled(self, *parts: Any) -> None:
-        """Record that these parts are judged as a whole or have no effect, with all that they refer to."""
+        """Record that these parts and everything they refer to need no further rule: they are judged whole, or have no
+        effect.
+        """
         self._settled_parts.update((id(part), part) for part in parts if isinstance(part, dict))
 
     def is_read(self, part: Any) -> bool:

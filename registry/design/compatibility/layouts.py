@@ -12,7 +12,7 @@ from .effects import VerdictName
 _PASTED_RULE = re.compile(
     r"(?:^|; )[\w ]{0,20}(?:value|content|format|pic|decimal|usage)[^:;]{0,20}: [^;]*", re.IGNORECASE
 )
-"""What pasting puts into a description for want of a field, such as Value: YYMMDD."""
+"""Pasted layouts keep rules that have no field of their own in the description, such as "Value: YYMMDD"."""
 
 
 class Difference(NamedTuple):

@@ -154,7 +154,7 @@ class SchemaComparison:
             yield from self._compare_alternatives(pair)
 
     def _compare_alternatives(self, pair: _Pair) -> Iterator[Difference | Inner]:
-        """Find for each alternative that is written one that reads it."""
+        """For each alternative of the writer, find an alternative of the reader that accepts it."""
         before, after = self._old.list_alternatives(pair.old), self._new.list_alternatives(pair.new)
         old_types, new_types = (frozenset[str]().union(*(form.types for form in forms)) for forms in (before, after))
         yield from compare_types(before, after, pair.direction)

@@ -25,7 +25,7 @@ def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
 
 
 def _drop_wording(node: Any) -> Any:
-    """Return the design in its order. Of wording, only the links remain."""
+    """Return the design without its prose. Links stay, because a changed link is more than a change of wording."""
     if isinstance(node, tuple):
         return [_drop_wording(element) for element in node]
     if not isinstance(node, Part):

@@ -34,7 +34,7 @@ def derive(before: DesignRecord, edited: DesignRecord) -> DesignRecord:
 
 
 def iter_changed(before: Sequence[Item], after: Sequence[Item]) -> Iterator[tuple[Item, int, Item]]:
-    """Yield each changed item with its earlier self, which is empty for a new item."""
+    """Yield each changed item with its earlier version, which is empty for a new item."""
     earlier = {new_index: before[old_index] for old_index, new_index in match(before, after).items()}
     for index, part in enumerate(after):
         if earlier.get(index) != part:
@@ -48,7 +48,7 @@ def find_system(record: DesignRecord, role: str) -> str | None:
 
 
 def unlist_deleted_metrics(before: DesignRecord, record: DesignRecord) -> DesignRecord:
-    """A route whose last alert is deleted doesn't go back to its words."""
+    """Remove deleted metrics from routes. An emptied route doesn't fall back to matching by its text."""
     old_metrics, metrics = before.monitoring.metrics, record.monitoring.metrics
     remaining = match(old_metrics, metrics)
     deleted = {metric.name for index, metric in enumerate(old_metrics) if index not in remaining}

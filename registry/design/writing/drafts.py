@@ -1,4 +1,4 @@
-"""The content of a draft by place, in which a change can be stored and taken back."""
+"""A draft's content as a value for each place, so that edits can be stored and undone."""
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""What a contract over gRPC takes from the way in which its users write addresses and methods."""
+"""Converts gRPC addresses and method names, as people write them, to a contract's fields."""
 
 import re
 from collections.abc import Collection

@@ -1,4 +1,4 @@
-"""Tells the renames between two versions from what follows from them, by repeating each on the earlier version."""
+"""Separates renames from the references that changed with them, by replaying each rename on the earlier version."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -61,7 +61,7 @@ class ValueMaker:
         return [self.make(positions[index : index + 1] or others, depth + 1) for index in range(size)]
 
     def list_variants(self, writer: Shape, reader: Shape) -> Iterator[Any]:
-        """Yield values of the writer that lie at the reader's edges, the plainest first."""
+        """Yield values that the writer allows and that lie near the reader's limits, the simplest first."""
         forms = self.shapes.list_alternatives(writer)
         for form in forms:
             if form.values is not None:
