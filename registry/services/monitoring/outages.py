@@ -409,14 +409,16 @@ def _find_used_releases(caller: Caller, releases: list[Release]) -> set[int]:
 def _consider_changes(outage: Outage, releases: list[Release]) -> None:
     """`releases` are those of one integration, the newest first. Its first release changed no settings."""
     for index, release in enumerate(releases[:-1]):
-        # The start is only known to the minute. An override within that minute is more likely the response.
-        latest = outage.since if release.override_id else outage.since + timedelta(minutes=1)
+        # The start is only known to the minute. An override within that minute is more likely the response,
+        # and so is the end of that override.
+        previous = releases[index + 1]
+        ends_response = release.kind == Release.Kind.OVERRIDE_ENDED and previous.released_at > outage.since
+        latest = outage.since if release.override_id or ends_response else outage.since + timedelta(minutes=1)
         if release.is_extension or not outage.since - SUSPICION_WINDOW <= release.released_at <= latest:
             continue
         if outage.change is None or outage.change.released_at < release.released_at:
             outage.change = release
-            earlier = releases[index + 1]
             is_served = all(later.revision_id == release.revision_id for later in releases[:index])
-            is_new_version = is_served and earlier.revision.number < release.revision.number
-            outage.earlier_release = earlier if is_new_version else None
+            is_new_version = is_served and previous.revision.number < release.revision.number
+            outage.earlier_release = previous if is_new_version else None
         return
