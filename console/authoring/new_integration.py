@@ -37,8 +37,8 @@ MAX_SUGGESTIONS = 500
 COMMON_KINDS = ("rest", "grpc", "events", "webhooks", "files", "two-way", "complete")
 WRITERS = [
     ("", "Choose…"),
-    ("consumer", "The consumer uploads it"),
-    ("provider", "The provider writes it, and the consumer downloads it"),
+    ("consumer", "The consumer uploads it to the provider"),
+    ("provider", "The consumer downloads it from the provider"),
 ]
 CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
 
@@ -65,13 +65,13 @@ class NewIntegrationForm(forms.Form):
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
-        "The team lead signs the design. If you are the only user, you need no team.",
+        "Leave it empty for another company's system, or if you are the only user.",
         list="teams",
         placeholder="If the system is new",
     )
     is_external = forms.BooleanField(label="Another company runs the provider", required=False)
     start = _build_text_field("Kind")
-    written_by = forms.ChoiceField(label="Who writes the file?", choices=WRITERS, required=False)
+    written_by = forms.ChoiceField(label="Direction of the file", choices=WRITERS, required=False)
     protocol_name = _build_text_field("Protocol", placeholder="e.g. HL7 v2 over MLLP")
     through = _build_text_field("Gateway or middleware", list="systems", placeholder="If there is one")
     through_team = _build_text_field("Middleware's team", list="teams", placeholder="If the system is new")

@@ -120,9 +120,9 @@ def _draw(before: Contract, after: Contract, measured: list[CountedCalls], envir
     policy = after.policy.for_environment(counted.environment)
     setting = min(changed or stated or [TOTAL], key=lambda setting: get_timeout_ms(policy, setting) or math.inf)
     signed_ms, new_ms = (list_values(contract, setting)[measured.index(counted)] for contract in (before, after))
-    marks = [("signed", "Signed", signed_ms), ("own", "In the code", counted.own_timeout_ms)]
+    marks = [("signed", "Signed timeout", signed_ms), ("own", "Timeout in the code", counted.own_timeout_ms)]
     if new_ms != signed_ms:
-        marks.insert(0, ("new", "This version", new_ms))
+        marks.insert(0, ("new", "New timeout", new_ms))
     timeouts = sorted((timeout_ms, kind, label) for kind, label, timeout_ms in marks if timeout_ms)
     calls = add_buckets([counted.successes, counted.mixed if counted.mixed_calls else {}])
     columns = _choose_columns([*calls, *counted.failed], [timeout_ms for timeout_ms, *_ in timeouts])

@@ -68,7 +68,7 @@ def draw_share(count: int, maximum: int) -> SafeString:
 def draw_trend(trend: Trend, *, with_axes: bool = False) -> SafeString:
     """Draw two days of a group by hour."""
     if not any(trend.hours):
-        return format_html('<span class="soft">{}</span>', "None for two days")
+        return format_html('<span class="soft">{}</span>', "None in the last two days")
     peak = max(trend.hours)
     chart = _draw("", len(trend.hours), _build_hourly_bars(trend.hours, peak, past_hours=DAY))
     return format_html(

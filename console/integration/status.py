@@ -96,4 +96,4 @@ def render_versions(integration: Integration) -> SafeString:
         links.append((reverse("review", args=[integration.slug]), current.version, "in review"))
     elif current and current.state == Revision.State.DRAFT:
         links.append((design_url, current.version, "draft"))
-    return format_html_join(", ", '<a href="{}">{} {}</a>', links)
+    return format_html_join("; " if len(environments) > 1 else ", ", '<a href="{}">{} {}</a>', links)

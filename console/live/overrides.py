@@ -265,7 +265,8 @@ def _handle_emergency(
         plan = load_plan(integration, build_override_step(environment))
         duration = ""
         if not plan.objection:
-            duration = f"Duration: {describe_override_end(plan)}. Then the approved settings apply again."
+            end = describe_override_end(plan)
+            duration = f"This lasts {end[0].lower()}{end[1:]}. Then the approved settings apply again."
         return {
             "title": f"{words.action} in {environment.name}",
             "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),

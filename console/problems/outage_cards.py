@@ -104,7 +104,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         effect = f"Lets calls through again. {blocked}"
         yield offer("Close the breaker", "close-breaker", effect)
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
-        yield offer("Open the breaker", "open-breaker", "Holds it open, so every call fails at once.")
+        yield offer("Open the breaker", "open-breaker", "Forces the breaker open, so every call fails at once.")
 
 
 def _hits_own_limit(caller: Caller) -> bool:
@@ -132,7 +132,7 @@ def _offer_contact(outage: Outage) -> Link | None:
     if provider.status_page_url:
         return Link("Status page", provider.status_page_url)
     if address := _EMAIL_ADDRESS.search(outage.contact):
-        return Link("Write to them", f"mailto:{address[0]}")
+        return Link("Send an e-mail", f"mailto:{address[0]}")
     if provider.team:
         return Link("Show the team", reverse("team", args=[provider.team.slug]))
     return None

@@ -26,6 +26,7 @@ from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.design.record.message_retries import list_new_order_sentences
+from registry.design.rules.completeness import ABSENCE_RULES
 from registry.design.rules.texts import unread_text
 from registry.document.blocks.listing import build_tree
 from registry.document.comparing.change_list import list_changes
@@ -137,6 +138,11 @@ class Question:
     text: str = ""
     problem: Problem | None = None
     is_carried_over: bool = False
+
+    @property
+    def is_about_blank(self) -> bool:
+        """Its fix only repeats the field's help, which the link leads to."""
+        return self.finding.code in ABSENCE_RULES
 
 
 def _render_submit_page(

@@ -91,8 +91,10 @@ def _list_warnings(view: DocumentView, review: Review, earlier_round: Review | N
     groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": [], "hints": []}
     for stored in scoping.redact_stored(review.findings):
         justification = review.justifications.get(stored["key"])
+        place = discussion.name_subject(view, stored["path"])
+        block, _, field = place.rpartition(", ")
         warning = {
-            "place": discussion.name_subject(view, stored["path"]),
+            "place": block if block and stored["message"].startswith(field) else place,
             "message": stored["message"],
             "justification": justification,
             "others": [RelatedPlace(**other) for other in stored.get("others", [])],

@@ -36,7 +36,7 @@ environments:
 views:
   - {page: integrations, name: In review, query: "revision_state=in_review"}
   - {page: integrations, name: Peak season by criticality, query: "tag=peak-season&order=-criticality"}
-  - {page: integrations, name: Mine with findings, query: "findings=warning&owner=~me"}
+  - {page: integrations, name: My records with warnings, query: "findings=warning&owner=~me"}
 
 # Consumers that get a token for production when the demo is loaded.
 tokens: [order-service, customer-app]

@@ -24,6 +24,7 @@ from registry.models import (
     filter_acting,
     filter_by_permission,
 )
+from registry.services.signing_teams import OWNS_RELATIONSHIP
 
 Lead = tuple[Person, str]
 """A lead, with the slug of a team that they sign for."""
@@ -36,6 +37,10 @@ class TeamGroup:
     teams: list[str]
     reason: str
     leads: str
+
+    @property
+    def is_for_external_system(self) -> bool:
+        return self.reason.startswith(OWNS_RELATIONSHIP)
 
 
 @dataclass(frozen=True, slots=True)

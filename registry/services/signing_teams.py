@@ -11,6 +11,7 @@ from registry.models import SIDES, Handover, Membership, Person, Role, System
 
 REMOVED = "removed by this change"
 ADDED = "added by this change"
+OWNS_RELATIONSHIP = "owns the relationship with"
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +32,7 @@ class Ownership:
 
     def describe(self, system: str) -> str:
         if system in self.external_systems:
-            return f"owns the relationship with {system}"
+            return f"{OWNS_RELATIONSHIP} {system}"
         return f"owns {system} in the catalog"
 
 

@@ -112,10 +112,10 @@ class FewerRetries(Change):
         retries = "a retry"
         if self.kept_retries:
             retries = f"more than {format_count(self.kept_retries, 'retry', 'retries')}"
-        successes = f"{format_count(counted.calls, 'call')} succeeded only after {retries}"
+        calls = format_count(counted.calls, "call")
         if most <= 0:
-            return f"{counted.span}, none of {successes}."
-        return f"{counted.span}, up to {most:,} of {successes}. They would have failed."
+            return f"{counted.span}, none of {calls} needed {retries} to succeed."
+        return f"{counted.span}, up to {most:,} of {calls} would have failed, because they needed {retries}."
 
 
 @dataclass(frozen=True, slots=True)

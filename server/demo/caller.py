@@ -62,4 +62,4 @@ class Caller:
         except NoSettings:
             return row
         row["retries"] = str(self.integration.outlet(self.contract).contract().retry.max_retries)
-        return row | {"release": self.integration.settings.release, "breaker": breaker.replace("_", " ")}
+        return row | {"version": self.integration.settings.revision, "breaker": breaker.replace("_", " ")}

@@ -64,7 +64,7 @@ def test_the_plan_follows_the_typed_limit(
     open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive-new", args=[source.pk], query={"to:none": stream.name}))
     for limit, count in (("2", 2), ("", 3), ("2", 2)):
-        page.get_by_label("Only the oldest").fill(limit)
+        page.get_by_label("Limit to the oldest").fill(limit)
         expect(page.get_by_role("heading", level=1)).to_have_text(f"Redrive {count} messages")
     page.get_by_role("button", name="Redrive").click()
     expect(page.get_by_role("heading", name="Preparing", exact=True)).to_be_visible()

@@ -172,7 +172,7 @@ def test_one_person_calls_a_provider_after_four_screens_and_ten_inputs(
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
     script = tmp_path / "first.cjs"
-    expect(page.locator("#first-report")).to_contain_text("in the mode signed. 1 call was counted", timeout=20_000)
+    expect(page.locator("#first-report")).to_contain_text("in signed mode. 1 call was counted", timeout=20_000)
     page.get_by_text("Node.js", exact=True).click()
     script.write_text(page.locator("#node").inner_text())
     assert run_in_shell(f'{shell}\n"$0" "$1"', find_program("node"), script).endswith("200\n")

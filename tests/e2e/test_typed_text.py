@@ -25,7 +25,7 @@ def test_half_written_comments_outlive_other_controls(visit):
     start_comment(page, 1, "Second thought")
     page.get_by_text("Request changes…").click()
     page.get_by_label("What needs to change").fill("Almost there")
-    page.get_by_text("Tick what you have viewed").click()
+    page.get_by_text("Mark sections as viewed").click()
     with page.expect_navigation():
         page.locator(".viewed button").last.click()
     expect(page.locator(".comment-form [data-restored]")).to_have_count(2)

@@ -105,7 +105,7 @@ def test_a_longer_timeout(replay):
 def test_fewer_retries(replay, kept, bound):
     calls = draw_calls(*([503] * failures for failures in (1, 2, 3, 4)))
     sentences, lost = replay(calls, {"retry": {"max_retries": 3}}, {"retry": {"max_retries": kept}})
-    assert read_numbers("up to N of 16 calls succeeded only after", sentences["Fewer retries"]) == [bound]
+    assert read_numbers("up to N of 16 calls would have failed", sentences["Fewer retries"]) == [bound]
     assert 0 < lost <= bound
 
 

@@ -49,13 +49,18 @@ def list_windows(schedule: str, deadline: str, now: datetime) -> list[Window]:
     return list(windows[max(passed_count - MAX_LISTED, 0) : passed_count + 1])
 
 
-def is_due_next_day(schedule: str, deadline: str, today: date) -> bool:
-    """Whether the first file from today on has its deadline on a later day, in the deadline's time zone."""
+def explain_deadline(schedule: str, deadline: str, today: date) -> str:
+    """Return a sentence if the first file from today on isn't simply due later on the day of its scheduled time."""
     scheduled_at = next(_iter_first_times(schedule, deadline, today), None)
     if scheduled_at is None:
-        return False
+        return ""
     _, zone = split_deadline(deadline)
-    return _find_deadline(scheduled_at, deadline).astimezone(zone).date() > scheduled_at.astimezone(zone).date()
+    due_at = _find_deadline(scheduled_at, deadline)
+    if due_at < scheduled_at:
+        return "The deadline is before the scheduled time, so the file would be late."
+    if due_at.astimezone(zone).date() > scheduled_at.astimezone(zone).date():
+        return "The file is due on the day after its scheduled time."
+    return ""
 
 
 @lru_cache(maxsize=4_096)

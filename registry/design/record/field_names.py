@@ -43,6 +43,7 @@ NAMES = {
     "timeouts.connect_ms": "Connect timeout",
     "timeouts.read_ms": "Read timeout",
     "timeouts.total_ms": "Total timeout",
+    "definition.written_by": "File written by",
     "expected_requests_per_minute": "Expected load",
     "authentication.type": "Authentication method",
     "authentication.details": "Authentication details",

@@ -14,7 +14,7 @@ class Party(Part):
     KEY: ClassVar[str | None] = "system"
 
     role: PartyRole | None = optional_field("consumer")
-    """Consumer (calls) or provider (responds)."""
+    """The consumer makes the calls or connects. The provider answers or runs the server."""
     system: Slug | None = optional_field("order-service")
     """The system's name in the catalog."""
     team: Slug | None = optional_field("checkout")

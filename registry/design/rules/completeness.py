@@ -355,6 +355,7 @@ REQUIREMENTS = (
            "The contents, the list of changes and comments name a note by its title."),
 )
 # fmt: on
+ABSENCE_RULES = frozenset(requirement.code for requirement in REQUIREMENTS)
 ESSENTIAL = frozenset(
     {"type-missing", "criticality-missing", "party-incomplete"}
     | {"contract-missing", "contract-incomplete", "operation-incomplete", "retry-incomplete", "retry-statuses-missing"}

@@ -9,14 +9,12 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Finding, Severity
 from registry.design.record.policy import LIMITS_BY_ACTION
-from registry.design.rules.completeness import REQUIREMENTS
+from registry.design.rules.completeness import ABSENCE_RULES
 from registry.design.writing.identities import is_within
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.reading.canvas import Canvas
 from registry.document.reading.drawing import Drawing
-
-_ABSENCE_RULES = frozenset(requirement.code for requirement in REQUIREMENTS)
 
 
 def render_margin(canvas: Canvas) -> SafeString:
@@ -29,7 +27,7 @@ def render_margin(canvas: Canvas) -> SafeString:
     for node, finding in _list_findings(drawing):
         is_empty_table = node in canvas.tables and not node.children and view.is_draft
         is_blank = is_empty_table or node.address in canvas.blank_addresses or _follows_blank(node, canvas)
-        is_about_blank = finding.code in _ABSENCE_RULES and is_blank
+        is_about_blank = finding.code in ABSENCE_RULES and is_blank
         if finding.code == "topics-missing" and not finding.is_checklist and view.is_draft and not view.record.events:
             lacks_events = True
         elif not is_about_blank or finding.severity == Severity.WARNING:

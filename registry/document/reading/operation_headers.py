@@ -20,7 +20,7 @@ def describe_shared(contract: Node) -> SafeString:
     headers = list_shared(contract.stored)
     if not headers:
         return SafeString()
-    return format_html("Headers of all: {}.", _join_names(headers))
+    return format_html("Headers in every operation: {}.", _join_names(headers))
 
 
 def describe_own(operation: Node) -> SafeString:

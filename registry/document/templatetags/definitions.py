@@ -122,8 +122,10 @@ def next_times(text: str) -> list[datetime]:
 
 
 @register.filter
-def is_due_next_day(schedule: str | None, deadline: str) -> bool:
-    return due_times.is_due_next_day(schedule or "", deadline, timezone.now().date())
+def explain_deadline(definition: Definition) -> str:
+    if not definition.deadline:
+        return ""
+    return due_times.explain_deadline(definition.schedule or "", definition.deadline, timezone.now().date())
 
 
 @register.filter

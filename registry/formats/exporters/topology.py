@@ -162,9 +162,7 @@ class _Drawing:
                 return
             if not call.is_handed_over:
                 self.strands.append(_Strand(row, caller_keys, forward, (call.name,), "connect", "is-call"))
-                self.strands.append(
-                    _Strand(row, callee_keys, not forward, ("writer not stated",), "provide", "is-message")
-                )
+                self.strands.append(_Strand(row, callee_keys, not forward, ("direction not stated",), "", "is-message"))
                 return
             self.strands.append(_Strand(row, caller_keys, forward, (call.name,), "fetch", "is-call"))
             self.strands.append(_Strand(row, callee_keys, not forward, (), "write", "is-message"))

@@ -62,7 +62,7 @@ MEANINGS: dict[str, str] = {
     "deduplication and testing.",
     Role.PROVIDER_LEAD: "My team accepts the provider's obligations in service levels, parties, contracts, events, "
     "topics, ordering and consistency.",
-    Role.PLATFORM: "The platform can carry this: service levels, topology, contracts, topics and monitoring.",
+    Role.PLATFORM: "The platform can support the service levels, topology, contracts, topics and monitoring.",
     Role.PRIVACY: "The handling of personal data is acceptable in overview, parties, contracts, events and topics.",
     Role.SECURITY: "The protection of data and access is acceptable in overview, parties, topology, contracts, events "
     "and topics.",

@@ -107,7 +107,7 @@ export const fields = {
   },
 
   nameInDocument(value) {
-    return [value.closest("[data-block]")?.dataset.title, controls.getLabel(value)].filter(Boolean).join(", ");
+    return [value.closest("[data-block]")?.dataset.title, controls.getLabel(value)].filter(Boolean).join(": ");
   },
 
   // Shows each text of the queue in its field, and closes the fields that are done.

@@ -105,7 +105,7 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
     assert "Format CSV" in page_text
     assert "File encoding UTF-8 Delimiter Tab" in page_text
     assert "30 2 * * * Europe/Amsterdam At 02:30, every day" in page_text
-    assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
+    assert re.search(r"Next runs, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
 
 
 @pytest.mark.parametrize(
@@ -117,6 +117,12 @@ def test_only_an_overnight_deadline_is_explained(
 ) -> None:
     write({"protocol": "file", "definition": {"schedule": schedule, "deadline": "04:00 UTC"}})
     assert ("The file is due on the day after" in read(browser)) == is_overnight
+
+
+@pytest.mark.parametrize(("clock", "is_late"), [("04:00", False), ("04:30", True), ("05:00", True), ("05:30", False)])
+def test_a_deadline_that_no_file_can_meet_is_pointed_out(browser, write, clock, is_late):
+    write({"protocol": "file", "definition": {"schedule": f"daily at {clock} UTC", "deadline": "04:00 UTC"}})
+    assert ("the file would be late" in read(browser)) == is_late
 
 
 DOUBLING = {f"d{n}": {"anyOf": [{"$ref": f"#/$defs/d{n + 1}"}] * 2} for n in range(40)}

@@ -192,6 +192,6 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
 
 def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
-    assert "Your edits go into draft 1.3. 1.2 stays live in Production." in text(by_ann.get(DESIGN))
+    assert "Your edits go into draft 1.3. Version 1.2 stays live in Production." in text(by_ann.get(DESIGN))
     assert "1.3 is not in force. It is a draft; 1.2 is the approved version." in text(sign_in(cora).get(DESIGN))
     assert "1.2 is in force. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))

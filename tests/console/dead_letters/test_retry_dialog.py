@@ -30,7 +30,7 @@ pytestmark = pytest.mark.quick
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
     valkey.xgroup_destroy(RETRY, "audit")
     dialog = open_dialog(lead, source)
-    assert "Only billing reads it" in text(dialog) and f"2 to {RETRY} The broker lists no consumer" in text(dialog)
+    assert "Only billing reads it" in text(dialog) and f"2 to {RETRY} According to the broker, only" in text(dialog)
     send(lead, dialog)
     background.drive_redrives()
     assert (valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (2, 1)

@@ -83,7 +83,7 @@ def test_one_form_starts_a_two_way_record_whose_address_is_only_text(catalog, an
 
 
 def test_the_form_asks_who_writes_the_file(catalog, ann):
-    assert "Who writes the file?" in text(sign_in(ann).get("/integrations/new/"))
+    assert "Direction of the file" in text(sign_in(ann).get("/integrations/new/"))
     start(ann, "files", written_by="provider")
     assert load_revision().record.contracts[0].definition.written_by == "provider"
     assert load_revision().integration.name == "Payment Service to Order Service"

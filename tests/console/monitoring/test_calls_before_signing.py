@@ -69,8 +69,8 @@ def test_the_first_review_has_measured_values_and_keeps_them(report, ann, cora, 
     phrases = [
         "in Production, 4 of 604 successful",
         "in Staging, 30 of 30 successful",
-        "This version: 500 ms",
-        "In the code: 3 s",
+        "New timeout: 500 ms",
+        "Timeout in the code: 3 s",
         "Not measured: Local.",
     ]
     readers = {author: phrases, make_external(cora): phrases, make_external(paul): []}

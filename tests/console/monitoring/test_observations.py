@@ -28,7 +28,7 @@ def observed(approved):
 
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
-    assert "There is no telemetry from" in text(sign_in(ann).get("/problems/"))
+    assert "No Prometheus is connected for" in text(sign_in(ann).get("/problems/"))
     assert "to connect telemetry" in text(sign_in(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 

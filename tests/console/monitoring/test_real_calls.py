@@ -146,7 +146,7 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
 
     assert "Waiting for the first report from Production" in poll()
     report({100: 3})
-    assert "shop-1 has reported from Production, in the mode signed. 3 calls were counted." in poll()
+    assert "shop-1 has reported from Production, in signed mode. 3 calls were counted." in poll()
     board = read_part(author.get(f"{ADDRESS}/live/"), "#board")
     assert "python Signed mode" in board
     assert "a blank setting changes nothing" in board

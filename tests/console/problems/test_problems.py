@@ -30,9 +30,10 @@ def list_rows(person, **query):
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     page = text(sign_in(mallory).get("/problems/"))
     assert (
-        "Broken now No failure is reported. Unmeasured calls can fail unnoticed. To tidy up Nothing to tidy up." in page
+        "Broken now No failure is reported. Unmeasured calls can fail unnoticed. Less urgent Nothing to tidy up."
+        in page
     )
-    assert "There is no telemetry from" in page
+    assert "No Prometheus is connected for" in page
 
 
 @pytest.mark.slow
@@ -190,7 +191,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     assert page.context["rows"] == []
     assert "The service returned status 500. Order Service : 40 % of 500 calls failed" in text(page)
     assert "Call team Payments" in text(page)
-    assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Write to them", [])], (
+    assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Send an e-mail", [])], (
         "no SDK would follow an override"
     )
 
@@ -203,6 +204,14 @@ def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zo
     assert f"Calls hit the read timeout of 2 s. Changed around the start of the outage: {approved.name} 1.1" in page
     (card,) = list_cards(zoe)
     assert card.actions[0].label == "Roll back to 1.0" and sign_in(zoe).get(card.actions[0].url).status_code == 200
+
+
+def test_the_end_of_an_override_that_answered_an_outage_is_no_suspect(approved, oncall, catalog):
+    report_minutes((35, 35, "open"))
+    patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}
+    production = catalog.environments["production"]
+    overrides.end(overrides.begin(approved, production, patch=patch, reason="Outage", minutes=30, by=oncall), by=oncall)
+    assert [card.outage.change for card in list_cards(oncall)] == [None]
 
 
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):

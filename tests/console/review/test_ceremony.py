@@ -40,7 +40,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     save(draft, build_record_with_warnings(), ann)
     browser = sign_in(ann)
     page = browser.get(SUBMIT)
-    assert "Some blanks are left" in text(page)
+    assert "Recommended fields that are still empty" in text(page)
     assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1

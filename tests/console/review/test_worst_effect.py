@@ -37,4 +37,4 @@ def test_the_worst_effect_stands_at_the_top_and_beside_the_signature(counted, an
 
 
 def test_the_histogram_draws_the_timeout_that_ends_a_call_first(counted, ann):
-    assert "Signed: 2 s" in text(sign_in(ann).get(f"/integrations/{SLUG}/?show=observed"))
+    assert "Signed timeout: 2 s" in text(sign_in(ann).get(f"/integrations/{SLUG}/?show=observed"))

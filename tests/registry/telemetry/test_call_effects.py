@@ -116,7 +116,7 @@ SHARED = {"rate_limit": {"requests_per_minute": 900, "shared_by_instances": True
         ({}, TOTAL, "A slower call will end with the client's timeout error."),
         (TOTAL, {}, "none of 10 calls hit a timeout"),
         ({"timeouts": {"read_ms": 30_000}}, {}, "had an attempt that took longer than 5 s"),
-        (RETRIES, {"retry": {"max_retries": 2, "retry_on_statuses": [503]}}, "up to 6 of 10 calls succeeded only"),
+        (RETRIES, {"retry": {"max_retries": 2, "retry_on_statuses": [503]}}, "up to 6 of 10 calls would have failed"),
         (RETRIES, {"retry": {"max_retries": 2, "retry_on_statuses": [503, 504]}}, "No retry after status 502."),
         (RETRIES, RETRIES | {"retry_budget": {"share_percent": 10}}, "A lower retry budget"),
         ({}, SHARED, "the busiest minute had about 1,140 calls, and the new limit is 900."),
@@ -156,6 +156,6 @@ def test_a_proposal_fits_the_stated_values(stated, name, proposed_ms):
 
 
 def test_sentences_use_what_newer_sdks_report():
-    assert "none of 10 calls succeeded only" in describe(RETRIES, {}, count([40] * 10, rescued=0))[0]
+    assert "none of 10 calls needed a retry" in describe(RETRIES, {}, count([40] * 10, rescued=0))[0]
     assert "the service's own timeout was 300 ms" in describe(TOTAL, {}, count([40], own_timeout_ms=300))[0]
     assert "may have stopped timing at the headers" in describe({}, TOTAL, count([40], is_older=True))[0]

@@ -185,11 +185,11 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
         return
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
-        yield Note(f"Your override is added to {subject} (“{override.reason}”).", "Both end at the same time.")
+        yield Note(f"This change is added to {subject} (“{override.reason}”).", "Both end at the same time.")
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:
-        yield Note(f"Without {subject}, the values of {plan.revision.version} apply.")
+        yield Note(f"This ends {subject}. The values of {plan.revision.version} apply again.")
     elif not any(ending.work == override for ending in plan.endings):
         yield Note(f"{subject} stays until {override.expires_at:%H:%M} UTC: “{override.reason}”")
     elif plan.overlay:
@@ -227,7 +227,7 @@ def _describe_schedule(plan: Plan) -> Iterator[Note]:
             f"As things stand, the scheduled release of {subject} will be refused.", plan.schedule_obstacle, True
         )
     elif plan.before.schedule:
-        yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%d %B, %H:%M} UTC.")
+        yield Note(f"{schedule.scheduled_by.name} has scheduled {subject} for {schedule.due_at:%-d %B, %H:%M} UTC.")
 
 
 def _describe_cancellation(plan: Plan) -> Iterator[Note]:

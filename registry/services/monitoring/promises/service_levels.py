@@ -41,7 +41,9 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
             yield promise(State.NOT_KNOWN, "No call was counted in the last day", charts)
         else:
             yield promise(
-                State.NOT_SET_UP, "Nothing counts the calls", Step("Connect a service", evidence.build_path("connect"))
+                State.NOT_SET_UP,
+                "No calls have been reported",
+                Step("Connect a service", evidence.build_path("connect")),
             )
 
 

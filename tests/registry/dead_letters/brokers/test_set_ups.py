@@ -58,7 +58,7 @@ def build_watermill_command(folder):
 
 
 def test_watermill(scenario, urls, tmp_path):
-    assert "The broker can't confirm that" in play_on_rabbitmq(scenario, urls, build_watermill_command(tmp_path))
+    assert "can't verify this route" in play_on_rabbitmq(scenario, urls, build_watermill_command(tmp_path))
     scenario.judge_previews()
 
 

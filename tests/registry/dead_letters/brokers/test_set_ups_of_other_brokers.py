@@ -35,7 +35,7 @@ def test_spring_kafka(scenario, urls, tmp_path):
         build_java_command("spring-kafka", "RetryTopics", tmp_path), server, has_two_threads=True
     ):
         scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
-        assert f"3 to {scenario.name}-retry-500 The broker lists no consumer besides" in scenario.play()
+        assert f"3 to {scenario.name}-retry-500 According to the broker, only" in scenario.play()
 
 
 @pytest.mark.parametrize("variant", ["headers", "envelope"])

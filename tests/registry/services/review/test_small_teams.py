@@ -17,6 +17,7 @@ from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
+from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.registry.services.review.signing_steps import (
     ALL_FIVE,
@@ -220,6 +221,8 @@ def test_the_other_side_signs_for_an_external_system_without_a_team(draft, ann, 
         {"teams": ["checkout"], "reason": "owns the relationship with payment-service"}
     ]
     assert find_waiting(review, cora, paul) == ["cora"]
+    page = text(sign_in(cora).get(f"/integrations/{review.integration.slug}/review/"))
+    assert page.count("This side is another company, so Checkout signs for it.") == 1
     sign(review, "author", "consumer_lead", "platform", "approver")
     assert Release.objects.exists()
 
