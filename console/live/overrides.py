@@ -169,7 +169,9 @@ def _render_form(
 def stop_retries(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     words = Words(
-        "Stop retries", "Each call makes one attempt. Calls that need a retry will fail.", "Retries are stopped"
+        "Stop retries",
+        "Each call will make only one attempt. Calls that need a retry will fail.",
+        "Retries are stopped",
     )
     return _handle_emergency(request, integration, before, words, lambda *_: {"retry": {"max_retries": 0}})
 

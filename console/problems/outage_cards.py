@@ -96,7 +96,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         yield offer("Wait longer", "wait-longer", "Helps if the provider is only slow.")
     policies = (caller.settings, *caller.settings.get("operations", ()))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
-        yield offer("Stop retries", "stop-retries", "Each call makes one attempt.")
+        yield offer("Stop retries", "stop-retries", "Each call will make only one attempt.")
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
@@ -104,7 +104,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         effect = f"Lets calls through again. {blocked}"
         yield offer("Close the breaker", "close-breaker", effect)
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
-        yield offer("Open the breaker", "open-breaker", "Forces the breaker open, so every call fails at once.")
+        yield offer("Open the breaker", "open-breaker", "The breaker will stay open, so every call will fail at once.")
 
 
 def _hits_own_limit(caller: Caller) -> bool:

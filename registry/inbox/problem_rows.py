@@ -33,7 +33,7 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
         yield Task(
             NOW if outage.is_broken else DUE,
             outage.since,
-            "began",
+            "failures began",
             "done" if outage.is_over else "error",
             name_outage(outage),
             outage.environment.name,

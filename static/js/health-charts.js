@@ -279,7 +279,7 @@
       ? "Only the newest marks are drawn. The table leads to the others."
       : "";
     section.querySelector("[data-sources]").textContent = health.sources.length
-      ? `Data source:${health.sources.join(", ")}`
+      ? `Data source: ${health.sources.join(", ")}`
       : "";
     drawFigures();
   }

@@ -110,7 +110,7 @@ TEMPLATES = (
     ),
     Template(
         "complete",
-        "All sections of the template",
+        "Other, with every section",
         "A REST and a gRPC contract, and events, as in the Integration Design Document.",
         "bidirectional",
         ("rest", "grpc"),

@@ -129,6 +129,12 @@ def explain_deadline(definition: Definition) -> str:
 
 
 @register.filter
+def lacks_scheme(location: str | None) -> bool:
+    """Whether a location begins with a host name. A path on a mounted disk needs no scheme."""
+    return bool(re.match(r"[\w-]+(\.[\w-]+)+(:\d+)?(/|$)", location or ""))
+
+
+@register.filter
 def has_middleware(record: DesignRecord) -> bool:
     return any(contract.through for contract in record.contracts)
 

@@ -58,14 +58,15 @@ ROLE_SECTIONS: dict[str, tuple[str, ...]] = {
 
 MEANINGS: dict[str, str] = {
     Role.AUTHOR: "I am responsible for this design, and it is complete and true as far as I know.",
-    Role.CONSUMER_LEAD: "My team accepts the consumer's obligations in overview, parties, contracts, events, "
-    "deduplication and testing.",
-    Role.PROVIDER_LEAD: "My team accepts the provider's obligations in service levels, parties, contracts, events, "
-    "topics, ordering and consistency.",
+    Role.CONSUMER_LEAD: "My team accepts the consumer's obligations in these areas: overview, parties, contracts, "
+    "events, deduplication and testing.",
+    Role.PROVIDER_LEAD: "My team accepts the provider's obligations in these areas: service levels, parties, "
+    "contracts, events, topics, ordering and consistency.",
     Role.PLATFORM: "The platform can support the service levels, topology, contracts, topics and monitoring.",
-    Role.PRIVACY: "The handling of personal data is acceptable in overview, parties, contracts, events and topics.",
-    Role.SECURITY: "The protection of data and access is acceptable in overview, parties, topology, contracts, events "
+    Role.PRIVACY: "The handling of personal data is acceptable in these areas: overview, parties, contracts, events "
     "and topics.",
+    Role.SECURITY: "The protection of data and access is acceptable in these areas: overview, parties, topology, "
+    "contracts, events and topics.",
     Role.APPROVER: "I approve this design record as a whole; its settings may be served to running services.",
 }
 ALONE_MEANING = (
@@ -429,7 +430,7 @@ class Review(models.Model):
             return MEANINGS[role]
         names = [section for section in sections if section != "answers"]
         if "answers" in sections:
-            names.append("remarks on single values, such as “not known”")
+            names.append("fields that are answered in words instead of a value")
         return f"{MEANINGS[role]} This includes the {join_words(names)}."
 
     def _list_further_sections(self, role: str) -> tuple[str, ...]:

@@ -209,3 +209,11 @@ def test_failed_example_generation_keeps_the_input(ann: Person, write: Any) -> N
     block.save({"events.0.example": "", "events.0.data_schema": "{"}, act="example:events.0")
     assert "The schema has to be valid first" in block.text
     assert block.fields["events.0.data_schema"] == "{"
+
+
+@pytest.mark.parametrize(
+    ("location", "is_asked"), [("sftp.bank.example/in", True), ("sftp://bank.example/in", False), ("/mnt/in.d", False)]
+)
+def test_a_host_without_a_protocol_is_pointed_out(browser, write, location, is_asked):
+    write({"protocol": "file", "definition": {"location": location}})
+    assert ("Begin with the protocol" in read(browser)) == is_asked

@@ -45,7 +45,7 @@ def check_layout(scope: Scope[Definition]) -> MergedResults:
                 message = f"{field.name} overlaps {overlapped.name} at {place}."
                 yield "layout-overlap", path, message, "Correct the start, the length or the record type."
             else:
-                message = f"There is a gap before {field.name}, at {place}."
+                message = f"No field covers {place}, before {field.name}."
                 yield "layout-gap", path, message, "Correct the start or the length, or add a filler."
         for row, column in record.fields:
             if column.filler is None and not column.is_filler and layouts.UNUSED_NAME.fullmatch(column.name or ""):

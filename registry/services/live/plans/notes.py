@@ -185,7 +185,7 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
         return
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
-        yield Note(f"This change is added to {subject} (“{override.reason}”).", "Both end at the same time.")
+        yield Note(f"A new override would join {subject} (“{override.reason}”).", "Both would end at the same time.")
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:

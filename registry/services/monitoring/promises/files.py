@@ -26,7 +26,7 @@ def _judge(history: FileHistory, evidence: Evidence) -> Promise:
         step = Step("See the design", evidence.build_path("design"))
         return promise(State.NOT_KNOWN, "The delivery days can't be determined from the schedule", step)
     if not history.has_source:
-        return promise(State.NOT_SET_UP, "No deliveries have been reported", Step("Record deliveries", path))
+        return promise(State.NOT_SET_UP, "No deliveries have been reported", Step("Track deliveries", path))
     settled = [due_file for due_file in history.due_files if due_file.outcome != Outcome.AWAITED]
     last = (settled or history.due_files)[-1]
     judged = partial(

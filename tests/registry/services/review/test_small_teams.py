@@ -222,7 +222,7 @@ def test_the_other_side_signs_for_an_external_system_without_a_team(draft, ann, 
     ]
     assert find_waiting(review, cora, paul) == ["cora"]
     page = text(sign_in(cora).get(f"/integrations/{review.integration.slug}/review/"))
-    assert page.count("This side is another company, so Checkout signs for it.") == 1
+    assert page.count("so a lead of the team “Checkout” signs instead.") == 1
     sign(review, "author", "consumer_lead", "platform", "approver")
     assert Release.objects.exists()
 
