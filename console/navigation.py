@@ -100,7 +100,7 @@ OTHER_PAGES = (
     Page("Map", "landscape", words="landscape diagram"),
     Page("Topics", "topics", words="queues"),
     Page("Events", "events", words="cloudevents"),
-    Page("Findings", "problems", "?source=findings", words="problems warnings"),
+    Page("Design conflicts", "problems", "?source=findings", words="findings problems warnings"),
     Page("Drift", "problems", "?source=differences", words="observed differences from designs silent different"),
     Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
     Page("Change sets", "change-sets", words="many records bulk batch sign adopted designs"),

@@ -100,11 +100,12 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
-        blocked = f"{reading.rejected:,} of {reading.failed:,} failed calls were blocked before sending."
+        blocked = f"{reading.rejected:,} of the {reading.failed:,} failures were calls that the SDK refused to send."
         effect = f"Lets calls through again. {blocked}"
         yield offer("Close the breaker", "close-breaker", effect)
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
-        yield offer("Open the breaker", "open-breaker", "The breaker will stay open, so every call will fail at once.")
+        label = "Keep the breaker open" if reading.open_breakers else "Open the breaker"
+        yield offer(label, "open-breaker", "Every call will fail at once, without being sent.")
 
 
 def _hits_own_limit(caller: Caller) -> bool:
@@ -115,9 +116,9 @@ def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
     release = caller.release
     if release is None or release.override_id is None:
         return
-    effect = "The approved settings apply again."
+    effect = "The approved settings will apply again."
     if caller.is_forced_open:
-        effect = "Calls are sent to the provider again."
+        effect = "Calls will be sent to the provider again."
     # The start of the failures is only known to the minute, unless a breaker opened.
     began_before = release.released_at < outage.since + timedelta(minutes=1)
     if 0 < caller.opened_s < release.released_at.timestamp():

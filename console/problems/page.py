@@ -223,7 +223,7 @@ SOURCES: dict[str, tuple[str, Callable[[Sources], Results]]] = {
     "differences": ("Differs from its design", Sources.read_differences),
     "undesigned": ("Without a design", Sources.read_undesigned),
     "reviews": ("Reviews that can't finish", Sources.read_reviews),
-    "findings": ("Findings", Sources.read_findings),
+    "findings": ("Design conflicts", Sources.read_findings),
 }
 SIDE_LISTS = {
     "not-observed": ("Not observed", Sources.read_gaps),

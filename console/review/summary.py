@@ -12,6 +12,7 @@ from console.review.earlier_rounds import EarlierRound
 from registry.access import scoping
 from registry.design.diff import Verdict
 from registry.design.record.findings import RelatedPlace, Severity
+from registry.design.rules.completeness import ABSENCE_RULES
 from registry.document.comparing import change_list
 from registry.document.document_view import DocumentView
 from registry.document.reading.assembling import draw_document
@@ -91,11 +92,9 @@ def _list_warnings(view: DocumentView, review: Review, earlier_round: Review | N
     groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": [], "hints": []}
     for stored in scoping.redact_stored(review.findings):
         justification = review.justifications.get(stored["key"])
-        place = discussion.name_subject(view, stored["path"])
-        block, _, field = place.rpartition(", ")
         warning = {
-            "place": block if block and stored["message"].startswith(field) else place,
-            "message": stored["message"],
+            "place": discussion.name_subject(view, stored["path"]),
+            "message": "Not stated." if stored["code"] in ABSENCE_RULES else stored["message"],
             "justification": justification,
             "others": [RelatedPlace(**other) for other in stored.get("others", [])],
         }

@@ -105,8 +105,8 @@ document:
     type: synchronous
     criticality: critical
     purpose: >-
-      Take the customer's money once, and only once: reserve the amount when an order is placed, capture what was really
-      delivered when the van has left the door.
+      Take the customer's money once, and only once. Reserve the amount when an order is placed. After delivery, charge
+      for what was delivered.
     impact_if_down: 'Nobody can pay: at the Sunday evening peak about 1,400 orders an hour are lost, roughly € 98,000.'
   sla:
     rto: PT15M
@@ -452,7 +452,7 @@ document:
       - title: Provider returns 500
         kind: error
         expected: >-
-          After half of at least 20 calls in 30 s failed, the breaker opens; checkout says “please try again in a minute”
+          After 40 % of at least 20 calls in 30 s failed, the breaker opens; checkout says “please try again in a minute”
           and keeps the basket.
         how_verified: Fault proxy in staging, every night
       - title: Provider times out

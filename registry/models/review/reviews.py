@@ -430,7 +430,7 @@ class Review(models.Model):
             return MEANINGS[role]
         names = [section for section in sections if section != "answers"]
         if "answers" in sections:
-            names.append("fields that are answered in words instead of a value")
+            names.append("free-text entries")
         return f"{MEANINGS[role]} This includes the {join_words(names)}."
 
     def _list_further_sections(self, role: str) -> tuple[str, ...]:

@@ -66,7 +66,7 @@ def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integr
 def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Client, integration: Integration) -> None:
     assert "Not checked yet" in text(by_ann.get(FINDINGS))
     surveys.run()
-    assert "Findings: none are known. " in text(by_ann.get(FINDINGS))
+    assert "Design conflicts: none are known. " in text(by_ann.get(FINDINGS))
 
 
 def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landscape.Catalog, ann: Person) -> None:

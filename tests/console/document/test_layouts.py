@@ -106,7 +106,7 @@ def test_record_types_are_pasted_one_by_one_and_again(catalog, ann):
     paste(ann, "Trailer\nName;Start;Length\nKind;1;2\nCount;5;6")
     assert "Gap at positions 3 to 4" in text(client.get(DESIGN))
     assert [finding.message for finding in revisions.list_findings(load_revision()) if "columns" in finding.path] == [
-        "There is a gap before Count, at positions 3 to 4."
+        "No field covers positions 3 to 4, before Count."
     ]
     paste(ann, HEADER.replace("Reserved\t11", "Time\t11"))
     paste(ann, "Name,Start,Length\nBatch,3,2", ".5.name")

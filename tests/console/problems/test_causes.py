@@ -24,7 +24,7 @@ def chains(approved, ann):
 def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
     browser = sign_in(mallory)
     page = browser.get("/problems/")
-    assert f"Findings 3 {BANK} Show {PAYMENTS}" in text(page)
+    assert f"Design conflicts 3 {BANK} Show {PAYMENTS}" in text(page)
     findings = text(browser.get(page.context["rows"][0].url))
     assert "a → ledger → bank" in findings and "b → ledger → bank" in findings
     assert "Payment Service" not in findings

@@ -232,7 +232,7 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
         yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
     has_days = scope.part.deadline and due_times.read_days(scope.part.schedule, scope.part.deadline)
     if not schedule.is_understood and not has_days:
-        fix = "Write it like “daily at 02:30 Europe/Amsterdam”."
+        fix = "Name the days, a time and a time zone, as in “daily at 02:30 Europe/Amsterdam”."
         yield "schedule-unread", "schedule", "No times can be calculated from this text.", fix
     if schedule.is_by_clock and not schedule.zone:
         fix = "Add one such as Europe/Amsterdam, or UTC."

@@ -185,11 +185,13 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
         return
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
-        yield Note(f"A new override would join {subject} (“{override.reason}”).", "Both would end at the same time.")
+        yield Note(
+            f"Any further change will be added to {subject} (“{override.reason}”).", "Both will end at the same time."
+        )
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:
-        yield Note(f"This ends {subject}. The values of {plan.revision.version} apply again.")
+        yield Note(f"If you end {subject}, the values of {plan.revision.version} will apply again.")
     elif not any(ending.work == override for ending in plan.endings):
         yield Note(f"{subject} stays until {override.expires_at:%H:%M} UTC: “{override.reason}”")
     elif plan.overlay:

@@ -21,7 +21,9 @@ def check_deadlines(record: DesignRecord, evidence: Evidence, now: datetime) -> 
 def _judge(history: FileHistory, evidence: Evidence) -> Promise:
     terms, path = history.terms, f"{evidence.build_path('integration')}#deliveries"
     pointer = f"contracts[{terms.contract}].definition.deadline"
-    promise = partial(Promise, Kind.FILE, pointer, f"{terms.contract} arrives by {terms.deadline}")
+    promise = partial(
+        Promise, Kind.FILE, pointer, f"Files of {terms.contract} arrive by {terms.deadline} on each scheduled day"
+    )
     if not history.due_files:
         step = Step("See the design", evidence.build_path("design"))
         return promise(State.NOT_KNOWN, "The delivery days can't be determined from the schedule", step)

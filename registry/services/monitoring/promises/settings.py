@@ -47,7 +47,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)
     elif drift:
         step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")
-        yield promise(State.FAILS, f"{drift.title}: {drift.observed}", step, "Telemetry", drift.started_at)
+        yield promise(State.FAILS, f"{drift.title}. Observed: {drift.observed}", step, "Telemetry", drift.started_at)
     elif not evidence.uptake.total:
         step = Step("Connect a service", evidence.build_path("connect"))
         yield promise(State.NOT_SET_UP, "No service reports its settings", step)

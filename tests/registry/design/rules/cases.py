@@ -2317,7 +2317,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schedule-unread",
                 "contracts[payments-api].definition.schedule",
                 "No times can be calculated from this text.",
-                "Write it like “daily at 02:30 Europe/Amsterdam”.",
+                "Name the days, a time and a time zone, as in “daily at 02:30 Europe/Amsterdam”.",
             ),
         ],
     ),
@@ -2442,7 +2442,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "layout-gap",
                 f"{COLUMNS}[B].start",
-                "There is a gap before B, at positions 3 to 4.",
+                "No field covers positions 3 to 4, before B.",
                 "Correct the start or the length, or add a filler.",
             )
         ],

@@ -78,7 +78,7 @@ def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess
     sign_as(review, "provider_lead", tess)
     assert find_waiting(review, paul, tess, second_lead) == ["paul"]
     client.force_login(ann)
-    assert "<strong>Payments</strong>, removed by this change: Paul Pratt" in " ".join(
+    assert "<strong>Payments</strong> (removed by this change): Paul Pratt" in " ".join(
         client.get(REVIEW_PAGE).text.split()
     )
     sign_as(review, "provider_lead", paul)
