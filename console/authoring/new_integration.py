@@ -65,7 +65,7 @@ class NewIntegrationForm(forms.Form):
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
     provider_team = _build_text_field(
         "Provider's team",
-        "Leave it empty for an outside company, or if you are the registry's only user.",
+        "This team's lead signs. Leave it empty for an outside company.",
         list="teams",
         placeholder="If the system is new",
     )

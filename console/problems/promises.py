@@ -11,9 +11,9 @@ from registry.services.monitoring.promises.promise import State
 from registry.services.monitoring.promises.summaries import BATCH, RANKS
 
 LOOKS = {
-    State.FAILS: (LATE, "error", "fails"),
-    State.NOT_SET_UP: (NEWS, "outline", "isn't set up"),
-    State.NOT_KNOWN: (NEWS, "dashed", "has no current result"),
+    State.FAILS: (LATE, "error", "Requirement not met"),
+    State.NOT_SET_UP: (NEWS, "outline", "Check not set up"),
+    State.NOT_KNOWN: (NEWS, "dashed", "No current result for"),
 }
 
 
@@ -30,9 +30,9 @@ def describe_gaps(summaries: Iterable[PromiseSummary]) -> Iterator[ActionRow]:
     """One row for each integration, with its worst gap."""
     for summary in summaries:
         gap, integration = summary.gaps[0], summary.integration
-        urgency, icon, outcome = LOOKS[gap["state"]]
+        urgency, icon, label = LOOKS[gap["state"]]
         others = sum(other["environment"] == gap["environment"] for other in summary.gaps) - 1
-        text = f"The check “{gap['sentence']}” {outcome}. {gap['evidence']}."
+        text = f"{label}: “{gap['sentence']}”. {gap['evidence']}."
         if others:
             text += f" Other checks that need attention: {others}."
         url = reverse(

@@ -24,7 +24,7 @@ from registry.models import (
     filter_acting,
     filter_by_permission,
 )
-from registry.services.signing_teams import OWNS_RELATIONSHIP
+from registry.models.review.reviews import OWNS_RELATIONSHIP
 
 Lead = tuple[Person, str]
 """A lead, with the slug of a team that they sign for."""

@@ -8,10 +8,10 @@ from typing import Any
 from registry.design.record import DesignRecord
 from registry.design.record.parties import Party
 from registry.models import SIDES, Handover, Membership, Person, Role, System
+from registry.models.review.reviews import OWNS_RELATIONSHIP
 
 REMOVED = "removed by this change"
 ADDED = "added by this change"
-OWNS_RELATIONSHIP = "owns the relationship with"
 
 
 @dataclass(frozen=True, slots=True)

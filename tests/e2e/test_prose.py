@@ -54,7 +54,7 @@ def test_unreadable_text_is_kept_in_words_and_a_block_is_removed(visit):
     author = Author(visit("ann", ""))
     author.write("sla.rto", "until the shop opens")
     author.save()
-    author.press("Keep it in words, without a number")
+    author.press("Save it as text")
     use_link(author.page.get_by_role("button", name="Doesn't apply: Circuit breaker"))
     expect(author.find_block("contracts.0.policy.circuit_breaker").locator(".is-answer")).to_have_text("None")
     assert load_document()["answers"] == [

@@ -38,7 +38,7 @@ def start(author, consumer_team, provider_team):
     for name, text in answers.items():
         page.locator(f"#{name}").fill(text)
     page.get_by_label("Criticality").select_option("high")
-    page.get_by_label("Other, with every section").check()
+    page.get_by_label("Other (full template)").check()
     author.input_count += len(answers) + 2
     author.press("Continue")
     expect(page.locator("#draft-bar")).to_contain_text("blanks left")

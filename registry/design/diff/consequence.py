@@ -15,7 +15,7 @@ NEVER = math.inf
 NOT_STATED = "not stated"
 _LABELS = {
     "calls to the provider at worst": "maximum attempts per call",
-    "calls per minute at worst": "requests per minute at the rate limit, with all retries",
+    "calls per minute at worst": "worst-case requests per minute (rate limit × attempts)",
     "calls open at once in an instance": "concurrent calls per instance",
     "trial calls before it closes": "trial calls before the breaker closes",
     "beyond the limit per minute": "action at the limit per minute",

@@ -22,4 +22,4 @@ class Party(Part):
     contact: Line | None = optional_field("checkout@example.com")
     """The team's e-mail address, chat channel or pager."""
     company: Line | None = optional_field("Example Payments Ltd")
-    """Only if another company runs the system. This name doesn't affect who signs."""
+    """The name of the outside company that runs the system, for information only."""

@@ -110,7 +110,7 @@ TEMPLATES = (
     ),
     Template(
         "complete",
-        "Other, with every section",
+        "Other (full template)",
         "A REST and a gRPC contract, and events, as in the Integration Design Document.",
         "bidirectional",
         ("rest", "grpc"),

@@ -69,6 +69,9 @@ MEANINGS: dict[str, str] = {
     "contracts, events and topics.",
     Role.APPROVER: "I approve this design record as a whole; its settings may be served to running services.",
 }
+OWNS_RELATIONSHIP = "owns the relationship with"
+"""Begins the stored reason of a team that signs for another company's system."""
+EXTERNAL_LEAD_IN = "Another company runs the {side}. My team manages that relationship, and agrees with"
 ALONE_MEANING = (
     "I wrote this design record and approve it alone; no second person has reviewed it. "
     "Its settings may be served to running services."
@@ -425,13 +428,16 @@ class Review(models.Model):
         """Return what a signature in this role confirms."""
         if self.is_alone:
             return ALONE_MEANING
-        sections = [section for section in self._list_further_sections(role) if section in self.section_hashes]
-        if not sections or ROLE_SECTIONS[role] == TYPED_SECTIONS:
-            return MEANINGS[role]
-        names = [section for section in sections if section != "answers"]
-        if "answers" in sections:
-            names.append("free-text entries")
-        return f"{MEANINGS[role]} This includes the {join_words(names)}."
+        meaning = MEANINGS[role]
+        groups = self.requirement.get("teams", {}).get(role)
+        if groups and all(group["reason"].startswith(OWNS_RELATIONSHIP) for group in groups):
+            meaning = meaning.replace("My team accepts", EXTERNAL_LEAD_IN.format(side=SIDES[role]))
+        # Answers are stored apart, but readers see them as values of the areas that are already named.
+        sections = self.section_hashes.keys() - {"answers"}
+        names = [section for section in self._list_further_sections(role) if section in sections]
+        if not names or ROLE_SECTIONS[role] == TYPED_SECTIONS:
+            return meaning
+        return f"{meaning} This includes the {join_words(names)}."
 
     def _list_further_sections(self, role: str) -> tuple[str, ...]:
         """With message retries, the consumer's lead also signs topics and ordering, which the consumer implements."""

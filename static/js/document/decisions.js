@@ -72,7 +72,7 @@ export const decisions = {
       }
     } else if (reason === "unreadable" && controls.describePlace(place).takesWords) {
       const typed = { ...edit.typed, text: `“${edit.typed.text.trim()}”` };
-      line.append(offer("Keep it in words, without a number", () => this.resend(edit, { typed })));
+      line.append(offer("Save it as text", () => this.resend(edit, { typed })));
     } else if (reason === "gone") {
       line.append(offer("Bring it back, with my text", () => this.resend(edit, { verb: "revive", place })));
     } else if (reason !== "unreadable") {

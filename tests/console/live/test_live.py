@@ -66,7 +66,7 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, ma
     page = sign_in(mallory).get(LIVE)
     page_text = text(page)
     for expected in (
-        "s, still on release 1",
+        "Behind Still on release 1, which was replaced",
         "Refused release 2: total_ms is odd",
         "Silent for 4\xa0min , last on release 2",
         "Unknown reports no release",

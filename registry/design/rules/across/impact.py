@@ -126,7 +126,7 @@ def _assess_timeouts(network: Network, old: Call | None, new: Call | None, envir
         before = "" if old_ms is None else f" instead of {format_ms(old_ms)}"
         yield Impact(
             f"{chain[0].consumer} waits {format_ms(timeout_ms)} for {chain[0].provider}. "
-            f"This call may take up to {format_ms(new_ms)}"
+            f"The last call of the chain may take up to {format_ms(new_ms)}"
             f"{before}{suffix} ({format_route(chain)}).",
             "neutral" if old_ms is None else _judge(old_ms, new_ms),
             _list_related_places(chain, (old, new)),

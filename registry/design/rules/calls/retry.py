@@ -39,7 +39,7 @@ def check_delays_count(scope: Scope[Backoff]) -> RuleResults:
     if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) < retry.max_retries:
         delays = format_count(len(retry.delays_ms), "delay")
         retries = format_count(retry.max_retries, "retry", "retries")
-        fix = f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}."
+        fix = f"Enter a delay for each retry, or set max retries to {len(retry.delays_ms)}."
         repair = set_value("Repeat the last delay", "delays_ms", list(retry.fit_delays_ms()))
         yield "delays_ms", f"{delays} for {retries}.", fix, repair if retry.delays_ms else None
 

@@ -232,8 +232,8 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
         yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
     has_days = scope.part.deadline and due_times.read_days(scope.part.schedule, scope.part.deadline)
     if not schedule.is_understood and not has_days:
-        fix = "Name the days, a time and a time zone, as in “daily at 02:30 Europe/Amsterdam”."
-        yield "schedule-unread", "schedule", "No times can be calculated from this text.", fix
+        fix = "Write it like “daily at 02:30 Europe/Amsterdam” or “monthly on the 25th at 09:00 UTC”."
+        yield "schedule-unread", "schedule", "The registry can't read this schedule.", fix
     if schedule.is_by_clock and not schedule.zone:
         fix = "Add one such as Europe/Amsterdam, or UTC."
         yield "schedule-zone-missing", "schedule", "The schedule has no time zone.", fix

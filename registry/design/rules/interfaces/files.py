@@ -71,4 +71,8 @@ def check_deadline_without_days(scope: Scope[Definition]) -> RuleResults:
     """
     deadline = scope.part.deadline
     if deadline and not due_times.read_days(scope.part.schedule or "", deadline):
-        yield "deadline", "The deadline needs a schedule with days.", "Write a schedule such as Mon-Fri."
+        yield (
+            "deadline",
+            "The deadline can't be checked without a readable schedule.",
+            "Correct the schedule, or enter only its days, such as Mon-Fri.",
+        )

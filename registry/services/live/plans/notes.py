@@ -186,7 +186,8 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
         yield Note(
-            f"Any further change will be added to {subject} (“{override.reason}”).", "Both will end at the same time."
+            f"Any further change will be added to {subject} (“{override.reason}”).",
+            "It will end together with that override.",
         )
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")

@@ -22,7 +22,7 @@ def _judge(history: FileHistory, evidence: Evidence) -> Promise:
     terms, path = history.terms, f"{evidence.build_path('integration')}#deliveries"
     pointer = f"contracts[{terms.contract}].definition.deadline"
     promise = partial(
-        Promise, Kind.FILE, pointer, f"Files of {terms.contract} arrive by {terms.deadline} on each scheduled day"
+        Promise, Kind.FILE, pointer, f"Each scheduled file arrives by {terms.deadline} ({terms.contract})"
     )
     if not history.due_files:
         step = Step("See the design", evidence.build_path("design"))

@@ -65,7 +65,7 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
     for scenario in record.testing.scenarios:
         if scenario.title:
             promises[scenario.title] = partial(Promise, Kind.SCENARIO, "testing.scenarios", f"Test “{scenario.title}”")
-    report = Step("Set up CI reporting", evidence.build_path("report-results"))
+    report = Step("Send results from CI", evidence.build_path("report-results"))
     details = Step("See the results", report.path)
     for title, promise in promises.items():
         standing = evidence.results.get(title)

@@ -173,7 +173,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "retry-delays-count",
                 "contracts[payments-api].policy.retry.delays_ms",
                 "1 delay for 2 retries.",
-                "List 2, or set max retries to 1.",
+                "Enter a delay for each retry, or set max retries to 1.",
             )
         ],
     ),
@@ -2316,8 +2316,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-unread",
                 "contracts[payments-api].definition.schedule",
-                "No times can be calculated from this text.",
-                "Name the days, a time and a time zone, as in “daily at 02:30 Europe/Amsterdam”.",
+                "The registry can't read this schedule.",
+                "Write it like “daily at 02:30 Europe/Amsterdam” or “monthly on the 25th at 09:00 UTC”.",
             ),
         ],
     ),
@@ -2486,8 +2486,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deadline-without-days",
                 "contracts[payments-api].definition.deadline",
-                "The deadline needs a schedule with days.",
-                "Write a schedule such as Mon-Fri.",
+                "The deadline can't be checked without a readable schedule.",
+                "Correct the schedule, or enter only its days, such as Mon-Fri.",
             )
         ],
     ),

@@ -56,7 +56,8 @@ def test_callers_with_shorter_timeouts_are_named() -> None:
     slow, slower = (build_record(build_contract("orders", "payments", total=total)) for total in (1_500, 3_000))
     (effect,) = list_impacts(slow, slower, shop=SHOP)
     assert (effect.text, effect.verdict) == (
-        "shop waits 2 s for orders. This call may take up to 3 s instead of 1.5 s (shop → orders → payments).",
+        "shop waits 2 s for orders. "
+        "The last call of the chain may take up to 3 s instead of 1.5 s (shop → orders → payments).",
         "worse",
     )
     (fixed,) = list_impacts(slower, slow, shop=SHOP)

@@ -223,6 +223,7 @@ def test_the_other_side_signs_for_an_external_system_without_a_team(draft, ann, 
     assert find_waiting(review, cora, paul) == ["cora"]
     page = text(sign_in(cora).get(f"/integrations/{review.integration.slug}/review/"))
     assert page.count("so a lead of the team “Checkout” signs instead.") == 1
+    assert "“Another company runs the provider. My team manages" in page and "“My team accepts the consumer's" in page
     sign(review, "author", "consumer_lead", "platform", "approver")
     assert Release.objects.exists()
 
