@@ -20,7 +20,7 @@ run:
 	@$(PY) manage.py up
 
 start:
-	@DEMO=0 STATE_DIR="$${STATE_DIR:-var/own}" $(PY) manage.py up
+	@DEMO=0 STATE_DIR="$${STATE_DIR:-var/own}" exec $(PY) manage.py up
 
 demo-clients:
 	@$(PY) manage.py demo-clients $(ARGS)
