@@ -47,7 +47,7 @@ def handle(
             form = build_form(None, lock(cleaned))
             if etag == form["etag"].initial:
                 return submit(cleaned)
-        labels = _keep_typed_values(form, build_form(request.POST), etag)
+        labels = _keep_typed_values(form, form_class(request.POST, initial=form.initial), etag)
         changes = format_names(f"“{label}”" for label in labels) or "this form"
         messages.error(
             request, f"Nothing was saved, because someone has changed {changes}. Check the values, and save again."

@@ -120,7 +120,7 @@ def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[
         text = f"Designed: {entry.designed}. Observed: {entry.observed.rstrip('.')}."
         if entry.evidence:
             text += f" Evidence: {entry.evidence.rstrip('.')}."
-        if entry.observed.endswith("a minute"):
+        if entry.kind in ("load", "retired") and entry.calls_per_minute:
             text += " Rates are five-minute averages."
         action: dict[str, Any] = {"action": "Show"}
         if entry.state == Observation.State.SILENT and entry.has_other_traffic:

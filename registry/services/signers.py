@@ -24,7 +24,6 @@ from registry.models import (
     filter_acting,
     filter_by_permission,
 )
-from registry.models.review.reviews import OWNS_RELATIONSHIP
 
 Lead = tuple[Person, str]
 """A lead, with the slug of a team that they sign for."""
@@ -37,10 +36,7 @@ class TeamGroup:
     teams: list[str]
     reason: str
     leads: str
-
-    @property
-    def is_for_external_system(self) -> bool:
-        return self.reason.startswith(OWNS_RELATIONSHIP)
+    is_for_external_system: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,7 +183,7 @@ def _build_side_signers(role: Role, teams: set[str], groups: Iterable[dict[str, 
     team_groups = []
     for group in groups:
         names = ", ".join(lead.name for lead in _list_leads(group["teams"], leads))
-        team_groups.append(TeamGroup(group["teams"], group["reason"], names))
+        team_groups.append(TeamGroup(group["teams"], group["reason"], names, group.get("is_external", False)))
     return replace(_build_signers(role, _list_leads(teams, leads), gap), groups=tuple(team_groups), leads=tuple(leads))
 
 

@@ -8,7 +8,6 @@ from typing import Any
 from registry.design.record import DesignRecord
 from registry.design.record.parties import Party
 from registry.models import SIDES, Handover, Membership, Person, Role, System
-from registry.models.review.reviews import OWNS_RELATIONSHIP
 
 REMOVED = "removed by this change"
 ADDED = "added by this change"
@@ -32,7 +31,7 @@ class Ownership:
 
     def describe(self, system: str) -> str:
         if system in self.external_systems:
-            return f"{OWNS_RELATIONSHIP} {system}"
+            return f"owns the relationship with {system}"
         return f"owns {system} in the catalog"
 
 
@@ -80,7 +79,10 @@ def choose_teams(
                 # A team that was dissolved must not block the change that replaces it.
                 without_lead.append(team)
             elif not groups[role] or not _is_represented(team, groups, leads):
-                groups[role].append({"teams": [team], "reason": reason})
+                group: dict[str, Any] = {"teams": [team], "reason": reason}
+                if side.unnamed_owners.get(team) in ownership.external_systems:
+                    group["is_external"] = True
+                groups[role].append(group)
     return {"teams": {role.value: groups[role] for role in groups}, "teams_without_lead": without_lead}
 
 

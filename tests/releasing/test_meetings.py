@@ -34,7 +34,7 @@ def check(installation, **query):
 def test_an_override_keeps_what_fits_and_its_forced_breaker(judge, installation):
     override(judge, "staging", minutes=480, wait_ms=3_000, forced="open")
     override(judge, "staging", "refunds-api", by="olga", retries=0)
-    assert "For the rest of the active override" in installation.page
+    assert "for the rest of the active override" in installation.page
     assert installation.was_told("override", "staging", "otto")
     key = installation.fetch("staging")["override"]["id"]
     judge.take("approve", design=SHORTER)
@@ -206,7 +206,7 @@ def test_a_page_only_acts_while_its_effect_is_the_same(judge, installation):
     assert installation.post("abe", "releases/promote", environment="staging", plan=digest).status_code == 409
     for refused, sentence in (
         (promote(), "override in Staging ends"),
-        (stop_retries(**REASON), "For the rest of the active"),
+        (stop_retries(**REASON), "for the rest of the active"),
     ):
         assert "The plan has changed" in text(refused) and sentence in text(refused)
     judge.take("end_override", "staging", by="otto")

@@ -69,8 +69,6 @@ MEANINGS: dict[str, str] = {
     "contracts, events and topics.",
     Role.APPROVER: "I approve this design record as a whole; its settings may be served to running services.",
 }
-OWNS_RELATIONSHIP = "owns the relationship with"
-"""Begins the stored reason of a team that signs for another company's system."""
 EXTERNAL_LEAD_IN = "Another company runs the {side}. My team manages that relationship, and agrees with"
 ALONE_MEANING = (
     "I wrote this design record and approve it alone; no second person has reviewed it. "
@@ -430,7 +428,7 @@ class Review(models.Model):
             return ALONE_MEANING
         meaning = MEANINGS[role]
         groups = self.requirement.get("teams", {}).get(role)
-        if groups and all(group["reason"].startswith(OWNS_RELATIONSHIP) for group in groups):
+        if groups and all(group.get("is_external") for group in groups):
             meaning = meaning.replace("My team accepts", EXTERNAL_LEAD_IN.format(side=SIDES[role]))
         # Answers are stored apart, but readers see them as values of the areas that are already named.
         sections = self.section_hashes.keys() - {"answers"}

@@ -80,7 +80,7 @@ def test_only_a_change_of_an_approved_version_starts_a_draft(approved, ann):
     block = OpenBlock(ann, "sla").save()
     assert load_revision().state == "approved"
     block.save({"sla.rto": "4 hours"})
-    assert "Your edits go into draft 1.1. 1.0 stays live" in text(block.client.get(DESIGN))
+    assert "Your edits go into draft 1.1. Version 1.0 stays live" in text(block.client.get(DESIGN))
     assert "sla" not in load_revision().based_on.document
 
 

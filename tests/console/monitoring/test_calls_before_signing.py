@@ -165,5 +165,5 @@ def test_an_outage_names_the_timeout_that_ended_the_calls(report, approved, onca
     report(integrations={SLUG: {"release": 1, "counters": {"payments-api": counters}}})
     problems = text(sign_in(oncall).get("/problems/"))
     assert f"Calls hit {cause}." in problems
-    assert ("Wait longer Can't help" in problems) == bool(hits)
+    assert ("Wait longer… Can't help" in problems) == bool(hits)
     assert "end at the service's own timeout of 900 ms" in text(sign_in(oncall).get(f"{ADDRESS}/live/wait-longer/"))

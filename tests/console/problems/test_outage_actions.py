@@ -88,14 +88,14 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     service.run(2, "open", bad=4, rejected=96)
     page = text(browser.get(LIVE))
     assert f"A breaker had been open since {opened_at:%H:%M:%S}. The outage had only just" in page
-    assert list_actions(oncall) == ["Close the breaker", "Open the breaker", "End override"]
+    assert list_actions(oncall) == ["Close the breaker", "Keep the breaker open", "End override"]
 
 
 @pytest.mark.parametrize("minutes", [3, 3.5])
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
     browser = sign_in(oncall)
-    assert f"{220 * minutes:.0f} of {240 * minutes:.0f} failed calls were blocked before sending" in text(
+    assert f"{220 * minutes:.0f} of the {240 * minutes:.0f} failures were calls that the SDK refused" in text(
         browser.get(OVERVIEW)
     )
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})

@@ -63,7 +63,7 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
         assert "Stop retries" in text(browser.get(page))
     browser.post(f"/integrations/{SLUG}/live/stop-retries/", {"reason": "Down"})
     for page_text in (text(browser.get(page)) for page in pages):
-        assert "Open the breaker" in page_text and "Stop retries" not in page_text
+        assert "Keep the breaker open" in page_text and "Stop retries" not in page_text
 
 
 @pytest.mark.slow

@@ -132,7 +132,7 @@ def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Pers
 def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Person) -> None:
     client = sign_in(ann)
     previewed = form(client.post(CHANGE, fill(client, {"retry.max_retries": "3", "preview": "1"})))
-    assert "2 delays for 3 retries. List 3" in text(client.post(CHANGE, previewed | SIGNED))
+    assert "2 delays for 3 retries. Enter a delay for each retry" in text(client.post(CHANGE, previewed | SIGNED))
 
 
 @pytest.mark.parametrize(

@@ -218,7 +218,7 @@ def test_the_other_side_signs_for_an_external_system_without_a_team(draft, ann, 
     entries.save_system(slug="payment-service", name="Stripe", is_external=True, by=ada)
     review = submit(ann, parties=[CONSUMER, TEAMLESS_PROVIDER])
     assert review.requirement["teams"]["provider_lead"] == [
-        {"teams": ["checkout"], "reason": "owns the relationship with payment-service"}
+        {"teams": ["checkout"], "reason": "owns the relationship with payment-service", "is_external": True}
     ]
     assert find_waiting(review, cora, paul) == ["cora"]
     page = text(sign_in(cora).get(f"/integrations/{review.integration.slug}/review/"))
