@@ -20,7 +20,7 @@ from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, re
 from tests.full_record import FULL
 from tests.programs import find_program
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("sweeps")
 MARKER = re.compile(r"w\d+x")
 
 

@@ -38,7 +38,7 @@ from tests.queries import QueryLimit
 from tests.reporting import SLUG
 from tests.telemetry import Calls, observe
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("sweeps")
 GOOD, BAD, IDLE = (100, 0), (100, 100), (0, 0)
 BROKEN, RECOVERED = "Broken: Payment Service in Production", "Recovered: Payment Service in Production"
 
