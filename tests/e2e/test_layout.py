@@ -50,6 +50,19 @@ def test_the_first_edit_moves_nothing_and_the_live_value_stands_beside_it(visit,
     assert [name for name in before if before[name] != pytest.approx(after[name], abs=1)] == []
 
 
+def test_the_delays_keep_the_focus_when_fewer_retries_change_their_sentence(visit):
+    page = visit("ann")
+    page.goto(DESIGN)
+    page.locator(f'[data-address="{RETRIES}"]').click()
+    page.keyboard.press("Control+a")
+    page.keyboard.type("1")
+    page.keyboard.press("Tab")
+    expect(page.locator(".applied-waits")).to_contain_text("250")
+    page.keyboard.type("300")
+    Author(page).finish()
+    expect(page.locator('[data-address="contracts.0.policy.retry.delays_ms"]')).to_have_text("300 ms")
+
+
 def test_nothing_is_cut_off(visit):
     page, cut_off = visit("ann"), {}
     for integration in Integration.objects.select_related("current"):

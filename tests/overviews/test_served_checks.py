@@ -93,9 +93,9 @@ def test_rules_see_an_older_version_while_it_is_live(company, ada):
 
     assert check() == ({"hint"}, 2)
     company.promote("first")
-    assert "from before the last release" in text(sign_in(ada).get("/problems/"))
+    assert "released since then" in text(sign_in(ada).get("/problems/"))
     assert check() == (set(), 1)
-    assert "from before the last release" not in text(sign_in(ada).get("/problems/"))
+    assert "released since then" not in text(sign_in(ada).get("/problems/"))
 
 
 @pytest.mark.slow
