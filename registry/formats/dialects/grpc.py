@@ -106,7 +106,7 @@ GRPC = Dialect(
     ".json",
     "restart",
     "Pass it when creating a channel (grpc.service_config), or use the name resolver. Existing channels keep their "
-    "configuration.",
+    "configuration. Python's grpcio ends these timeouts 1 to 2 s early.",
     make_writer("gRPC", _render, ("grpc",)),
     is_supported=True,
     shares_names=False,

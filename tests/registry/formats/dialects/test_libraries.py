@@ -30,9 +30,9 @@ QUICK = {"base_delay_ms": 60, "max_delay_ms": 500}
 
 
 def open_sample_channel(provider: flaky.Provider, changes: dict[str, Any]) -> grpc.Channel:
-    config = render_sample(
-        "grpc-service-config", {"contracts.0.protocol": "grpc", **retry_changes({**QUICK, **changes})}
-    ).text
+    # grpcio ends a configured timeout 1 to 2 s early, which can leave nothing of the sample's 2 s.
+    retry = retry_changes({**QUICK, "attempt_timeout_ms": 8_000, **changes})
+    config = render_sample("grpc-service-config", {"contracts.0.protocol": "grpc", **retry}).text
     return open_channel(provider, config)
 
 
@@ -66,13 +66,14 @@ def test_grpc_retries_only_the_designs_status_codes() -> None:
     assert len(provider.asked_at) == 1
 
 
+@pytest.mark.slow
 def test_grpc_ends_a_call_at_the_files_timeout() -> None:
     config = render_sample(
         "grpc-service-config",
         {
             "contracts.0.protocol": "grpc",
-            "contracts.0.policy.timeouts.total_ms": 300,
-            **retry_changes({"max_retries": 4, "base_delay_ms": 200, "multiplier": "1"}),
+            "contracts.0.policy.timeouts.total_ms": 4_000,
+            **retry_changes({"max_retries": 4, "base_delay_ms": 2_000, "multiplier": "1"}),
         },
     )
     with (
@@ -82,7 +83,7 @@ def test_grpc_ends_a_call_at_the_files_timeout() -> None:
     ):
         channel.unary_unary("/Stock/Get")(b"1")
     assert raised.value.code() == grpc.StatusCode.DEADLINE_EXCEEDED
-    assert len(provider.asked_at) < 5
+    assert 0 < len(provider.asked_at) < 5
 
 
 # --- urllib3 ---
