@@ -100,7 +100,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
-        blocked = f"{reading.rejected:,} of the {reading.failed:,} failures were calls that the SDK refused to send."
+        blocked = f"{reading.rejected:,} of the {reading.failed:,} failures were calls that a breaker or limit blocked."
         effect = f"Lets calls through again. {blocked}"
         yield offer("Close the breaker", "close-breaker", effect)
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:

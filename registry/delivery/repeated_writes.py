@@ -99,7 +99,7 @@ def _describe_attempts(contract: Contract, environment: str) -> str:
     sentences = []
     for count, names in sorted(by_sdks.items()):
         subject = "each write" if len(names) == len(writes) else join_words(names)
-        sentences.append(f"The SDKs send {subject} up to {count} times if it keeps failing.")
+        sentences.append(f"The SDKs send {subject} up to {count} times in total, counting retries.")
     if not sentences:
         sentences.append("The SDKs send each write once.")
     for count, names in sorted(by_files.items()):

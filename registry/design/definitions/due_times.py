@@ -53,7 +53,7 @@ def explain_deadline(schedule: str, deadline: str, today: date) -> str:
     """Return a sentence if the first file from today on isn't simply due later on the day of its scheduled time."""
     scheduled_at = next(_iter_first_times(schedule, deadline, today), None)
     if scheduled_at is None:
-        return ""
+        return "Late files won't be noticed, because the registry can't read the schedule." if schedule else ""
     _, zone = split_deadline(deadline)
     due_at = _find_deadline(scheduled_at, deadline)
     if due_at < scheduled_at:

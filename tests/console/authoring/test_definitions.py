@@ -217,3 +217,9 @@ def test_failed_example_generation_keeps_the_input(ann: Person, write: Any) -> N
 def test_a_host_without_a_protocol_is_pointed_out(browser, write, location, is_asked):
     write({"protocol": "file", "definition": {"location": location}})
     assert ("Begin with the protocol" in read(browser)) == is_asked
+
+
+@pytest.mark.parametrize(("schedule", "is_checked"), [("nightly at 2am Amsterdam time", False), ("Mon-Fri", True)])
+def test_a_deadline_that_cannot_be_checked_says_so(browser, write, schedule, is_checked):
+    write({"protocol": "file", "definition": {"schedule": schedule, "deadline": "04:00 UTC"}})
+    assert ("Late files won't be noticed" not in read(browser)) == is_checked

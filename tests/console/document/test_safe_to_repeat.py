@@ -137,7 +137,7 @@ def test_submit_only_warns_of_own_retries_before_the_first_signed_ones(catalog, 
     Window(client).type("contracts.0.policy.retry.max_retries", "1")
     page = client.get(url)
     assert "the attempts multiply" not in page.text
-    assert "The SDKs send any unlisted PUT or DELETE up to 2 times if it keeps failing." in page.text
+    assert "The SDKs send any unlisted PUT or DELETE up to 2 times in total, counting retries." in page.text
 
 
 @pytest.mark.slow

@@ -95,8 +95,9 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
     browser = sign_in(oncall)
-    assert f"{220 * minutes:.0f} of the {240 * minutes:.0f} failures were calls that the SDK refused" in text(
-        browser.get(OVERVIEW)
+    assert (
+        f"{220 * minutes:.0f} of the {240 * minutes:.0f} failures were calls that a breaker or limit blocked"
+        in text(browser.get(OVERVIEW))
     )
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."

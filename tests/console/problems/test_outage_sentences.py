@@ -118,7 +118,7 @@ def test_only_instances_that_differ_are_named(fleet):
 
 
 def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
-    assert "60 of the 80 failures were calls that the SDK refused" in fleet.run(
+    assert "60 of the 80 failures were calls that a breaker or limit blocked" in fleet.run(
         1, errors=(5, 5, 5, 5), rejected=15, breaker="open"
     )
     fleet.act("Close the breaker", reason="Most calls work")
