@@ -24,7 +24,6 @@ from console.templatetags.formatting import describe_alert_state
 from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.document.pickers import load_names
 from registry.formats.exporters.topology import LiveState, render_topology_svg
 from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Person, Revision
@@ -96,7 +95,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     observations = _describe_observations(integration, readings)
     # Until a timeout is signed, the measured calls propose one.
     lacks_timeout = any(
-        contract.protocol in CALL_PROTOCOLS and not contract.policy.timeouts.total_ms for contract in record.contracts
+        contract.traits.is_call and not contract.policy.timeouts.total_ms for contract in record.contracts
     )
     if request.GET.get("show") == "observed" or not integration.in_force or lacks_timeout:
         observations |= _describe_traffic(integration, environment)

@@ -4,7 +4,6 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
 from registry.design.record import DesignRecord, addresses
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.durations import format_ms
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS
 from registry.document.nodes import Node
@@ -39,5 +38,5 @@ def list_fallbacks(record: DesignRecord) -> Iterator[tuple[str, list[str]]]:
         for name, fallback_ms in FALLBACK_TIMEOUTS_MS.items():
             if getattr(contract.policy.timeouts, name) is None:
                 fallbacks.append(f"{name.removesuffix('_ms')} {format_ms(fallback_ms)}")
-        if fallbacks and contract.protocol in CALL_PROTOCOLS:
+        if fallbacks and contract.traits.is_call:
             yield contract.name or "A contract", fallbacks

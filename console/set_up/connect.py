@@ -23,7 +23,7 @@ from console.set_up import snippets
 from console.set_up.subscriptions import list_subscriptions
 from registry.access import permissions
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS, HTTP, Contract
+from registry.design.record.contracts import Contract
 from registry.models import Environment, InstanceReport, Integration, Release, System
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
@@ -41,7 +41,7 @@ class ConnectForm(forms.Form):
 
     def __init__(self, request: PageRequest, *, integration: Integration, record: DesignRecord) -> None:
         consumers = [party.system for party in record.parties if party.role == "consumer"]
-        self.contracts = [contract for contract in record.contracts if contract.protocol in CALL_PROTOCOLS]
+        self.contracts = [contract for contract in record.contracts if contract.traits.is_call]
         self.contract = min(self.contracts, key=lambda own: own.name != request.GET.get("contract"), default=Contract())
         self.subscriptions = list_subscriptions(record)
         self.subscription = None
@@ -112,7 +112,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
         return render(request, "console/set_up/first_report.html", context)
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
     provider_url = ""
-    if contract.protocol in HTTP:
+    if contract.traits.is_http:
         endpoint = environment and contract.find_endpoint(environment.slug)
         provider_url = (endpoint or "paste the URL of the provider here").rstrip("/")
     if form.subscription:

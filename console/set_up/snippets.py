@@ -10,7 +10,7 @@ from django.template.loader import render_to_string
 
 from console.set_up import sdk_downloads
 from console.set_up.subscriptions import Subscription
-from registry.design.record.contracts import HTTP, Contract
+from registry.design.record.contracts import Contract
 from registry.support import sdk_packages
 
 CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your own code in apply()."
@@ -34,7 +34,7 @@ def build_variables(slug: str, url: str, secret: str, provider_url: str) -> str:
 
 def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]:
     """Return the steps by language. The SDK for Node.js doesn't support gRPC."""
-    is_grpc, is_http = contract.protocol == "grpc", contract.protocol in HTTP
+    is_grpc, is_http = contract.protocol == "grpc", contract.traits.is_http
     version = sdk_packages.list_packages()["java"].version
     context = {"slug": slug, "contract": contract.name, "is_grpc": is_grpc, "is_http": is_http, "version": version}
     commands = _build_install_commands(url, is_grpc=is_grpc)

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, repeats
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract, Operation
+from registry.design.record.contracts import Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy
 
@@ -18,7 +18,7 @@ def has_retries(contract: Contract) -> bool:
     retries = [contract.policy.retry]
     retries += [operation.retry for operation in contract.policy.operations]
     retries += [environment.retry for environment in contract.policy.environments]
-    return contract.protocol in CALL_PROTOCOLS and any(retry.max_retries for retry in retries)
+    return contract.traits.is_call and any(retry.max_retries for retry in retries)
 
 
 def list_new_sentences(before: DesignRecord | None, record: DesignRecord) -> dict[str, str]:
@@ -53,7 +53,7 @@ def _list_first(
 def _has_timeout(contract: Contract) -> bool:
     policies: list[Policy | OperationPolicy | EnvironmentPolicy] = [contract.policy]
     policies += [*contract.policy.operations, *contract.policy.environments]
-    return contract.protocol in CALL_PROTOCOLS and any(
+    return contract.traits.is_call and any(
         policy.timeouts.connect_ms
         or policy.timeouts.read_ms
         or policy.timeouts.total_ms

@@ -3,7 +3,6 @@
 from django.utils.text import capfirst
 
 from registry.delivery.repeated_writes import has_retries
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.writing.safe_to_repeat import (
     BY_NATURE,
     NO,
@@ -24,7 +23,7 @@ def list_choices(control: Node) -> list[tuple[str, str]]:
     assert control.parent is not None
     contract = control.parent.stored
     header = contract.idempotency_header or USUAL_HEADER
-    is_call = contract.protocol in CALL_PROTOCOLS
+    is_call = contract.traits.is_call
     answers = [NO, BY_NATURE if is_call else "yes"]
     if is_call or (
         contract.protocol not in (None, "other")

@@ -14,7 +14,7 @@ from registry.design import secret_text
 from registry.design.fields.specs import get_spec
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
 from registry.design.record.base import Part, holds_parts, spell_duration
-from registry.design.record.contracts import Contract, ErrorRow, Frame, Operation
+from registry.design.record.contracts import Contract, ErrorRow, Operation
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import AlertRoute, Metric
@@ -22,6 +22,7 @@ from registry.design.record.notes import Note
 from registry.design.record.policy import Policy
 from registry.design.record.testing import Scenario
 from registry.design.record.topics import Topic
+from registry.design.record.websockets import Frame
 from registry.design.untrusted import parse_untrusted
 from registry.design.untrusted.json_comments import blank_comments
 from registry.design.writing.places import RecordNode

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from registry.design.diff import Consequence
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract
+from registry.design.record.contracts import Contract
 from registry.services.traffic import Traffic
 from registry.telemetry.call_effects import Change, Loss, ShorterTimeout, list_changes
 from registry.telemetry.counted_calls import CountedCalls
@@ -33,7 +33,7 @@ def pair_contracts(old: DesignRecord | None, new: DesignRecord) -> list[tuple[Co
     old_contracts = old.contracts if old else ()
     earlier = {index: old_contracts[old_index] for index, old_index in match(old_contracts, new.contracts).items()}
     pairs = [(earlier.get(index, Contract()), contract) for index, contract in enumerate(new.contracts)]
-    return [(before, after) for before, after in pairs if after.name and after.protocol in CALL_PROTOCOLS]
+    return [(before, after) for before, after in pairs if after.name and after.traits.is_call]
 
 
 def list_effects(traffic: Traffic, old: DesignRecord | None, new: DesignRecord) -> list[CallEffect]:

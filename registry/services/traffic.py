@@ -7,7 +7,7 @@ from functools import cached_property
 
 from registry.access import scoping
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract
+from registry.design.record.contracts import Contract
 from registry.models import Environment, Integration, Review, ReviewedCalls
 from registry.models.monitoring import days, measured_calls
 from registry.telemetry.counted_calls import CountedCalls, add_up
@@ -48,7 +48,7 @@ class Traffic:
 
 
 def load_traffic(integration: Integration, record: DesignRecord) -> Traffic:
-    contracts = [contract for contract in record.contracts if contract.name and contract.protocol in CALL_PROTOCOLS]
+    contracts = [contract for contract in record.contracts if contract.name and contract.traits.is_call]
     traffic = Traffic([])
     if not contracts:
         return traffic

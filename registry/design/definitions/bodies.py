@@ -5,8 +5,9 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from ..record.base import Part
-from ..record.contracts import Frame, Operation, Response
+from ..record.contracts import Operation, Response
 from ..record.events import Event
+from ..record.websockets import Frame
 from . import schema_traversal, schemas
 from .envelopes import has_whole_envelope
 

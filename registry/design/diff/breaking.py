@@ -11,9 +11,10 @@ from ..compatibility.effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, m
 from ..compatibility.messages import SECOND_MESSAGE
 from ..fields.specs import find_spec
 from ..record import DesignRecord, pointers
-from ..record.contracts import UNREAD_PROTOCOLS, Frame, Operation
+from ..record.contracts import Operation
 from ..record.events import Event
 from ..record.meanings import BREAKS_READERS, BREAKS_RESPONSE, BREAKS_ROUTE, Breaks, Compared, Comparer, Impact
+from ..record.websockets import Frame
 from . import examples
 from .changes import Change
 from .files import judge_files
@@ -158,7 +159,7 @@ class _Judge:
 
     def _judge_description_in_text(self, change: Change) -> Iterator[Effect]:
         """Only notes and attachments describe some protocols."""
-        if any(contract.protocol in UNREAD_PROTOCOLS for contract in self.old.contracts):
+        if any(contract.traits.is_unread for contract in self.old.contracts):
             yield _report_not_compared(change)
 
     def _judge_new_column(self, change: Change) -> Iterator[Effect]:

@@ -6,7 +6,6 @@ from typing import Any
 from ..note_markup import list_link_targets
 from ..record import DesignRecord, pointers
 from ..record.base import Part, Trait, list_fields_with
-from ..record.contracts import UNREAD_PROTOCOLS
 from .changes import compare
 from .files import judge_files
 
@@ -19,7 +18,7 @@ _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w
 def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
     """Whether the records differ, and only in wording."""
     # Notes are the only definition of these protocols.
-    if before.notes != after.notes and any(contract.protocol in UNREAD_PROTOCOLS for contract in before.contracts):
+    if before.notes != after.notes and any(contract.traits.is_unread for contract in before.contracts):
         return False
     if before == after or _drop_wording(before) != _drop_wording(after):
         return False

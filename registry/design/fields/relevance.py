@@ -6,23 +6,25 @@ from ..record.base import Part
 from ..record.contracts import Contract
 from ..record.monitoring import Monitoring
 from ..record.policy import EnvironmentPolicy, Policy, Retry
+from ..record.protocols import list_protocols
 from ..record.sla import ServiceLevels
 
-CALLS = ("rest", "grpc", "graphql", "websocket", "soap")
-_ALL_BUT_FILES = (*CALLS, "amqp", "database", "other")
+_WITH_ERRORS = list_protocols(lambda traits: traits.has_error_table)
+_WITH_URLS = list_protocols(lambda traits: traits.schemes)
+_ALL_BUT_FILES = list_protocols(lambda traits: traits.operation != "file")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
-    (Contract, "idempotency_header"): (*CALLS, "amqp", "other"),
+    (Contract, "idempotency_header"): _WITH_URLS,
     (Contract, "expected_requests_per_minute"): _ALL_BUT_FILES,
     (Contract, "address"): ("database", "other"),
-    (Contract, "base_urls"): (*CALLS, "amqp", "other"),
+    (Contract, "base_urls"): _WITH_URLS,
     (Contract, "operations"): ("rest", "grpc"),
-    (Contract, "errors"): CALLS,
+    (Contract, "errors"): _WITH_ERRORS,
     (Policy, "circuit_breaker"): _ALL_BUT_FILES,
     (EnvironmentPolicy, "circuit_breaker"): _ALL_BUT_FILES,
     (Policy, "operations"): _ALL_BUT_FILES,
     (Monitoring, "tracing"): _ALL_BUT_FILES,
     (ServiceLevels, "latency_p99_ms"): _ALL_BUT_FILES,
-    (Retry, "retry_on_statuses"): CALLS,
+    (Retry, "retry_on_statuses"): _WITH_ERRORS,
 }
 """The protocols for which a field is offered. Those of `Definition` name their own. A stated value is always shown."""
 _PROTOCOL_PREFIX = re.compile(r"(?:gRPC|GraphQL|WebSocket|AMQP|Files): ")

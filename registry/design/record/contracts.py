@@ -42,8 +42,9 @@ from .meanings import (
 )
 from .overview import Criticality
 from .policy import Policy
+from .protocols import Protocol, Traits, get_traits
+from .websockets import Frame
 
-Protocol = Literal["rest", "grpc", "graphql", "websocket", "amqp", "file", "soap", "database", "other"]
 FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
 ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
 AuthenticationType = Literal[
@@ -77,9 +78,6 @@ ErrorAction = Literal[
     "retry_with_backoff",
     "fail_fast",
 ]
-HTTP = ("rest", "graphql", "soap")
-UNREAD_PROTOCOLS = ("soap", "database", "other")
-"""Protocols whose definitions are in notes and attachments."""
 StatusRange = Annotated[
     str,
     Field(max_length=20),
@@ -90,8 +88,6 @@ StatusRange = Annotated[
         "Write 429, 5xx, 502/503 or 500-599; for gRPC a code such as UNAVAILABLE.",
     ),
 ]
-CALL_PROTOCOLS = ("rest", "grpc", "graphql", "soap")
-"""Protocols with a call and an answer, which need all four policies."""
 _SOURCE_CHANGE = OnChange(added="harmless", changed=Compared("source"), removed=BREAKS_USERS)
 
 
@@ -268,28 +264,6 @@ class Operation(Part):
     """Only if the provider will end it."""
 
 
-class Frame(Part):
-    """A message on a WebSocket."""
-
-    TITLE: ClassVar[str] = "Frame"
-    KEY: ClassVar[str | None] = "name"
-
-    name: Slug | None = optional_field("position-update", on_change=HARMLESS)
-    """The frame's name."""
-    sent_by: Literal["consumer", "provider"] | None = optional_field("provider", on_change=if_replaced(BREAKS_USERS))
-    """The side that sends it."""
-    channel: Line | None = optional_field("/vehicles/{vehicleId}", on_change=if_replaced(BREAKS_USERS))
-    """The path below the base URL, or the destination, on which it is sent."""
-    body_schema: Code | None = optional_field(
-        '{"type": "object"}', widget="code", language="json", on_change=compare_by("schema")
-    )
-    """The frame's JSON Schema."""
-    example: Code | None = optional_field(
-        '{"vehicle": "v-1"}', widget="code", language="json", example_of="body_schema", on_change=compare_by("example")
-    )
-    """An example of the frame."""
-
-
 class Definition(Part):
     """Details that depend on the protocol. Fill in the part for this contract's protocol."""
 
@@ -461,6 +435,10 @@ class Contract(Part):
     """What the consumer does after each kind of error."""
     policy: Policy = Policy()
     """Retries, circuit breaker, rate limits and timeouts."""
+
+    @property
+    def traits(self) -> Traits:
+        return get_traits(self.protocol)
 
     def find_endpoint(self, environment: str) -> str | None:
         """Return the provider's URL in an environment."""

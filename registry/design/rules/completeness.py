@@ -10,7 +10,7 @@ from ..flows import has_opposite_contracts
 from ..record import DesignRecord, labels
 from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
-from ..record.contracts import CALL_PROTOCOLS, HTTP, Authentication, Contract, Definition, ErrorRow, Operation
+from ..record.contracts import Authentication, Contract, Definition, ErrorRow, Operation
 from ..record.deduplication import Deduplication
 from ..record.events import Event
 from ..record.findings import Severity
@@ -70,7 +70,7 @@ class Requirement:
 
 def _is_call(scope: Scope[Part]) -> bool:
     """contracts over REST, gRPC, GraphQL or SOAP"""
-    return scope.contract.protocol in CALL_PROTOCOLS
+    return scope.contract.traits.is_call
 
 
 def _has_token_endpoint(scope: Scope[Part]) -> bool:
@@ -90,7 +90,7 @@ def _is_retried(scope: Scope[Part]) -> bool:
 
 def _is_retried_over_http(scope: Scope[Part]) -> bool:
     """calls over HTTP that are retried"""
-    return _is_retried(scope) and scope.contract.protocol in HTTP
+    return _is_retried(scope) and scope.contract.traits.is_http
 
 
 def _build_protocol_filter(*protocols: str) -> Callable[[Scope[Part]], bool]:

@@ -4,7 +4,6 @@ from dataclasses import dataclass
 
 from ..alerts.signals import SIGNALS, find_signal
 from ..record import DesignRecord
-from ..record.contracts import CALL_PROTOCOLS
 from ..record.monitoring import Metric
 from .usual import to_metric_part
 
@@ -25,7 +24,7 @@ class FurtherMetric:
 
 def list_further_metrics(record: DesignRecord, slug: str) -> list[FurtherMetric]:
     """Return those that a record with calls doesn't have yet."""
-    if not any(contract.protocol in CALL_PROTOCOLS for contract in record.contracts):
+    if not any(contract.traits.is_call for contract in record.contracts):
         return []
     signals = {find_signal(metric.name or "") for metric in record.monitoring.metrics}
     offers = []

@@ -8,7 +8,7 @@ from typing import Any
 
 from ..record import DesignRecord, documents
 from ..record.answers import find_answer
-from ..record.contracts import CALL_PROTOCOLS, FORBID_RETRY, HTTP, Contract, ErrorRow
+from ..record.contracts import FORBID_RETRY, Contract, ErrorRow
 from ..record.events import Event
 from ..record.policy import LIMITS_BY_ACTION
 from ..writing.new_items import METHODS_WITH_BODY
@@ -51,8 +51,8 @@ def _load_entries() -> dict[str, list[Plain]]:
 def _list_features(record: DesignRecord, contract: Contract) -> set[str]:
     policy, retry = contract.policy, contract.policy.retry
     features = {
-        "calls": contract.protocol in CALL_PROTOCOLS,
-        "http": contract.protocol in HTTP,
+        "calls": contract.traits.is_call,
+        "http": contract.traits.is_http,
         "grpc": contract.protocol == "grpc",
         "credentials": contract.authentication.type not in (None, "none"),
         "tokens": contract.authentication.type in _TOKEN_TYPES,

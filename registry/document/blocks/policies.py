@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.findings import Problem
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
@@ -40,7 +39,7 @@ class PolicyBlock(Block):
         return {}
 
     def describe_fallbacks(self, node: Node) -> str:
-        if node.contract is None or node.contract.stored.protocol not in CALL_PROTOCOLS:
+        if node.contract is None or not node.contract.stored.traits.is_call:
             return ""
         phrases = []
         for name, fallback in self.list_fallbacks(node).items():

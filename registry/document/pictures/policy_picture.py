@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from registry.design.diff.matching import match
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
-from registry.design.record.contracts import CALL_PROTOCOLS, Contract, Operation
+from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations
 from registry.design.record.policy import OperationPolicy, Policy, Retry
@@ -106,7 +106,7 @@ def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
     methods = list(dict.fromkeys(call.method for call in calls))
     unsafe_methods = list(dict.fromkeys(call.method for call in calls if not repeats.is_repeated(call)))
     retry = contract.policy.retry
-    if contract.protocol not in CALL_PROTOCOLS or not retry.max_retries or _retries_only_refusals(contract, retry):
+    if not contract.traits.is_call or not retry.max_retries or _retries_only_refusals(contract, retry):
         unsafe_methods = []
     if len(unsafe_methods) in (0, len(methods)):
         return [_Calls(name, contract.policy, not unsafe_methods, contract.expected_requests_per_minute)]
@@ -201,7 +201,7 @@ def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
 def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
     """Say why no retry is made. Other protocols have no SDK, so their retries count as stated."""
     retry = calls.policy.retry
-    if retry.max_retries == 0 or contract.protocol not in CALL_PROTOCOLS:
+    if retry.max_retries == 0 or not contract.traits.is_call:
         return ""
     if retry.max_retries is None:
         return " No number of retries is stated, so the SDKs make none."

@@ -2,7 +2,6 @@
 
 from typing import NamedTuple
 
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.document.chapters import CHAPTERS
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
@@ -47,7 +46,7 @@ def _list_parts(contract: Node, view: DocumentView) -> list[Entry]:
 
 
 def shows_policy(contract: Node, view: DocumentView) -> bool:
-    if view.is_editable or contract.stored.protocol in CALL_PROTOCOLS:
+    if view.is_editable or contract.stored.traits.is_call:
         return True
     return any(block.is_stated or block.answer for block in contract["policy"])
 

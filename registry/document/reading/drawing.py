@@ -6,7 +6,7 @@ from typing import Any
 
 from django.utils.safestring import SafeString
 
-from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.record.protocols import get_traits
 from registry.document.alert_coverage import AlertRow
 from registry.document.block_form import BlockForm
 from registry.document.compared_nodes import has_changes
@@ -65,11 +65,11 @@ class Drawing:
         record = self.view.record
         match self.node.block.asked_for:
             case "calls":
-                return self.protocol in CALL_PROTOCOLS
+                return get_traits(self.protocol).is_call
             case "definitions":
                 return self.protocol in ("grpc", "graphql", "amqp", "file")
             case "any call":
-                return any(contract.protocol in CALL_PROTOCOLS for contract in record.contracts)
+                return any(contract.traits.is_call for contract in record.contracts)
             case "messages":
                 return record.overview.type != "file_based" and not record.has_only_files
             case "events":

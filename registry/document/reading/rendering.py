@@ -6,7 +6,7 @@ from typing import Any, get_args
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from registry.design.record.contracts import Protocol
+from registry.design.record.protocols import Protocol
 from registry.document.blocks.lists import ListBlock
 from registry.document.compared_nodes import has_changes
 from registry.document.comparing import folding

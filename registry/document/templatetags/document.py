@@ -10,7 +10,7 @@ from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
 from registry.design.record import message_retries
-from registry.design.record.contracts import HTTP, BaseUrl, Contract
+from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
 from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.writing.new_items import METHODS_WITH_BODY
@@ -117,7 +117,7 @@ def skip_value(context: template.Context, node: Node) -> str:
 
 @register.filter
 def uses_http(contract: Contract) -> bool:
-    return contract.protocol in HTTP
+    return contract.traits.is_http
 
 
 @register.filter

@@ -7,10 +7,10 @@ from typing import Any, Literal
 from urllib.parse import quote, urlsplit
 
 from registry.design.record import labels
-from registry.design.record.contracts import HTTP
 from registry.design.record.durations import format_waits
 from registry.design.record.findings import Severity
 from registry.design.record.policy import LIMITS_BY_ACTION, LIVE_PARTS, OPERATION_PARTS
+from registry.design.record.protocols import list_protocols
 
 Settings = Mapping[str, Any]
 """The settings of one integration in one environment, in the format in which they are served."""
@@ -25,7 +25,8 @@ NOT_FOR_LIBRARIES = {
 """Settings for users and alerting, which no library has to support."""
 TRIGGERS = ("failure_percent", "consecutive_failures", "slow_calls_percent", "slow_call_threshold_ms")
 """The settings that open a circuit breaker."""
-HTTP_AND_GRPC = (*HTTP, "grpc")
+HTTP = list_protocols(lambda traits: traits.is_http)
+HTTP_AND_GRPC = list_protocols(lambda traits: traits.is_call)
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
 NAME_SEPARATOR = "--"

@@ -4,10 +4,10 @@ from typing import Any
 
 import yaml
 
-from registry.design.record.contracts import HTTP
 from registry.design.record.durations import format_ms
 from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
+from registry.design.record.protocols import get_traits
 
 from . import units
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts
@@ -205,7 +205,7 @@ def _build_time_limiter(contract: Contract) -> dict[str, Any]:
 
 def _build_client_timeouts(contract: Contract) -> dict[str, Any]:
     """Return the connect and read timeouts. They belong to the HTTP client, which is Feign if that is used."""
-    if contract.protocol not in HTTP:
+    if not get_traits(contract.protocol).is_http:
         return {}
     timeouts = {
         "connect-timeout": contract.take("timeouts.connect_ms"),

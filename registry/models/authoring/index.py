@@ -13,8 +13,8 @@ from django.db.models import Count, F, Q
 from django.db.models.functions import Coalesce, Upper
 from django.utils import timezone
 
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.findings import Severity
+from registry.design.record.protocols import list_protocols
 
 from ..catalog import System
 from ..live_periods import LivePeriod, is_live, select_environment_names
@@ -27,7 +27,7 @@ FLOW_COLUMNS = ("protocol", "consumer_slug", "provider_slug", "written_by", "thr
 """The arguments of `trace_flow` in a contract's row."""
 JUST_ENDED = timedelta(seconds=30)
 _IS_UNMATCHED = ~Q(spellings=[])
-_IS_CALL = Q(is_compared=True, protocol__in=CALL_PROTOCOLS)
+_IS_CALL = Q(is_compared=True, protocol__in=list_protocols(lambda traits: traits.is_call))
 
 
 class IndexQuerySet(models.QuerySet[Any]):

@@ -7,8 +7,8 @@ from django.db import connection
 
 from registry.design.record import DesignRecord, pointers
 from registry.design.record.base import to_seconds
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.findings import Finding
+from registry.design.record.protocols import list_protocols
 from registry.design.rules import (
     Call,
     Event,
@@ -86,7 +86,9 @@ JOIN registry_integration integration ON integration.id = revision.integration_i
 WHERE integration.slug <> %(own)s
 ORDER BY call.id
 """.replace(
-    "IS_CALL", f"call.is_compared AND call.protocol IN {CALL_PROTOCOLS} AND '' NOT IN (consumer_slug, provider_slug)"
+    "IS_CALL",
+    f"call.is_compared AND call.protocol IN {list_protocols(lambda traits: traits.is_call)}"
+    " AND '' NOT IN (consumer_slug, provider_slug)",
 )
 # Matches the condition of the two partial indexes, so that they are used. Contracts without a consumer or provider
 # aren't part of a chain.
@@ -236,7 +238,7 @@ def load_all_facts() -> list[Facts]:
         return by_version.setdefault(older_versions.get_key(owner), (owner, [], [], []))
 
     for row in (
-        IndexedContract.objects.filter(is_compared=True, protocol__in=CALL_PROTOCOLS)
+        IndexedContract.objects.filter(is_compared=True, protocol__in=list_protocols(lambda traits: traits.is_call))
         .order_by("id")
         .values_list(*CALL_COLUMNS)
     ):

@@ -9,7 +9,6 @@ from registry.design.change_sets.replacing import replace_system
 from registry.design.change_sets.stored import Recipe
 from registry.design.record import documents, pointers
 from registry.design.record.base import Part
-from registry.design.record.contracts import HTTP
 from registry.design.record.system_names import SystemNames
 from registry.models import Revision
 from registry.services import system_index
@@ -68,7 +67,7 @@ def _add_environment(recipe: Recipe, revision: Revision) -> list[Edit]:
     environment = recipe["environment"]
     edits = []
     for path, contract in index_contracts(revision.record).items():
-        if (contract.base_urls or contract.protocol in HTTP) and not contract.find_endpoint(environment):
+        if (contract.base_urls or contract.traits.is_http) and not contract.find_endpoint(environment):
             traits = ApiTraits.of(contract)
             api = " ".join([traits.provider, *sorted(traits.urls or traits.names)])
             edits.append(Edit(f"{path}.base_urls[{environment}].url", ASKED, api, traits.provider))

@@ -15,9 +15,9 @@ from registry.design.change_sets.stored import Recipe
 from registry.design.change_sets.summaries import SEPARATOR, summarize
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord, documents, pointers
-from registry.design.record.contracts import HTTP
 from registry.design.record.field_names import rename_labels
 from registry.design.record.findings import Problem
+from registry.design.record.protocols import list_protocols
 from registry.models import (
     ChangeSet,
     ChangeSetEntry,
@@ -187,7 +187,7 @@ def _validate_plain(value: Any, validator: Validator) -> None:
 
 
 def _start_from_environment(environment: Environment, selection: Selection, *, by: Person) -> ChangeSet:
-    is_http = " || ".join(f'@.protocol == "{protocol}"' for protocol in HTTP)
+    is_http = " || ".join(f'@.protocol == "{protocol}"' for protocol in list_protocols(lambda traits: traits.is_http))
     has_url = f'exists(@.base_urls[*] ? (@.environment == "{environment.slug}").url)'
     query = f"$.contracts[*] ? ((exists(@.base_urls) || {is_http}) && !{has_url})"
     lacks_url = build_condition("jsonb_path_exists({}, {}::jsonpath)", "in_force__document", Value(query))

@@ -6,7 +6,6 @@ from datetime import datetime
 from typing import Any
 
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import HTTP
 from registry.models import Environment, Integration, Person, Release, Revision
 from registry.services.live.plans.applying import apply_plans
 from registry.services.live.plans.loading import load_states, make_plans
@@ -53,7 +52,7 @@ class Forecast:
             if plan.revision and plan.environment.is_production and plan.state.integration.in_force_id is None:
                 for contract in plan.revision.record.contracts:
                     slugs = {row.environment for row in contract.base_urls if row.url}
-                    if contract.protocol in HTTP and plan.environment.slug not in slugs:
+                    if contract.traits.is_http and plan.environment.slug not in slugs:
                         missing.append((contract.name or "without a name", plan.environment))
         return missing
 

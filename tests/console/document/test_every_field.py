@@ -6,7 +6,7 @@ import pytest
 from model_bakery import baker
 
 from registry.design.record import SECTIONS, documents
-from registry.design.record.contracts import Protocol
+from registry.design.record.protocols import Protocol
 from registry.models import System, Team
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, parse, read_text, store

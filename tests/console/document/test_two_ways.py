@@ -6,7 +6,7 @@ import pytest
 
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.design.record.contracts import Protocol
+from registry.design.record.protocols import Protocol
 from registry.design.rules import check
 from registry.design.rules.base import Catalog
 from registry.services.authoring import revisions

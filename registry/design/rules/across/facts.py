@@ -7,10 +7,10 @@ from typing import Any
 from ...definitions.schemas import hash_schema
 from ...record import DesignRecord, pointers
 from ...record.base import to_seconds
-from ...record.contracts import CALL_PROTOCOLS
 from ...record.derived_values import list_effective_topics
 from ...record.findings import RelatedPlace
 from ...record.policy import Policy
+from ...record.protocols import get_traits
 
 FIELDS = {
     "attempts": "retry.max_retries",
@@ -74,7 +74,9 @@ class Call:
     def is_call(self) -> bool:
         """Whether one side waits for the other's answer."""
         return (
-            self.protocol in CALL_PROTOCOLS and bool(self.consumer and self.provider) and self.consumer != self.provider
+            get_traits(self.protocol).is_call
+            and bool(self.consumer and self.provider)
+            and self.consumer != self.provider
         )
 
     def get_numbers(self, environment: str) -> Numbers:

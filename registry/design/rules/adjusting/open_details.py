@@ -1,7 +1,6 @@
 """Details that an author may not know, and without which a record still works (ADR 45)."""
 
 from ...record import DesignRecord, pointers
-from ...record.contracts import CALL_PROTOCOLS
 from ...record.findings import Finding
 
 
@@ -21,4 +20,4 @@ def may_stay_open(finding: Finding, record: DesignRecord) -> bool:
 def _has_only_calls(record: DesignRecord) -> bool:
     if record.topics or record.events or not record.contracts:
         return False
-    return all(contract.protocol in CALL_PROTOCOLS for contract in record.contracts)
+    return all(contract.traits.is_call for contract in record.contracts)

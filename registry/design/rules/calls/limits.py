@@ -1,7 +1,6 @@
 """Rate limits: whether they agree with each other, with the traffic expected and with the provider."""
 
 from ...quantities.plurals import format_count
-from ...record.contracts import HTTP
 from ...record.durations import format_ms
 from ...record.findings import Severity
 from ...record.policy import Policy, RateLimit
@@ -147,7 +146,7 @@ def check_limit_unhandled(scope: Scope[RateLimit]) -> RuleResults:
     limit = scope.part
     contract = scope.contract
     rejects = {limit.requests_per_minute_action, limit.burst_action, limit.daily_action} & set(REJECTIONS)
-    if rejects and contract.protocol in HTTP and contract.errors and contract.find_error_row(429) is None:
+    if rejects and contract.traits.is_http and contract.errors and contract.find_error_row(429) is None:
         message = "Calls beyond the limit get 429, but the error table has no row for it."
         yield "requests_per_minute_action", message, "Add 429 with “back off as Retry-After says” to the error table."
 

@@ -7,11 +7,12 @@ from registry.design.quantities.plurals import format_count
 
 from ...quantities.plurals import join_words
 from ...record import labels
-from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
+from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract
 from ...record.durations import format_ms, format_waits
 from ...record.findings import Repair, Severity
 from ...record.operation_policies import list_ordinary_operations
 from ...record.policy import DAY_MS, Backoff, Retry
+from ...record.protocols import get_traits
 from ...record.repeats import UNSAFE_METHODS, Call, build_call, is_repeated, is_repeated_by_files
 from ...record.topics import MessageRetry
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
@@ -320,5 +321,5 @@ def check_statuses_without_http(scope: Scope[Retry]) -> RuleResults:
     Remove the statuses. For gRPC, add codes to the error table instead.
     """
     protocol = scope.contract.protocol
-    if scope.part.retry_on_statuses and protocol is not None and protocol not in HTTP:
+    if scope.part.retry_on_statuses and protocol is not None and not get_traits(protocol).is_http:
         yield "retry_on_statuses", f"The protocol {protocol} has no HTTP statuses.", "Remove them; use the error table."

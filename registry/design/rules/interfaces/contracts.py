@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from ...quantities.plurals import join_words
 from ...record import DesignRecord, labels, pointers
 from ...record.base import Part, format_duration, to_seconds
-from ...record.contracts import ASK_FOR_RETRY, HTTP, Authentication, BaseUrl, Contract, ErrorRow, Operation
+from ...record.contracts import ASK_FOR_RETRY, Authentication, BaseUrl, Contract, ErrorRow, Operation
 from ...record.derived_values import list_named_operations
 from ...record.documents import dump
 from ...record.findings import Repair, Severity
@@ -387,7 +387,7 @@ def check_errors_uncovered(scope: Scope[Contract]) -> RuleResults:
 
     Add rows for them. A range such as 5xx covers several statuses.
     """
-    if scope.part.protocol not in HTTP or not scope.part.errors:
+    if not scope.part.traits.is_http or not scope.part.errors:
         return
     missing = [status for status in EXPECTED_ERRORS if scope.part.find_error_row(status) is None]
     if missing:

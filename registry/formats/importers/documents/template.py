@@ -12,6 +12,7 @@ from registry.design.record.columns import Column
 from registry.design.record.consistency import Consistency, ConsistencyModel
 from registry.design.record.deduplication import Deduplication, DeduplicationStrategy
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from registry.design.record.protocols import Protocol
 from registry.design.record.saga import Saga
 from registry.design.record.sla import ServiceLevels
 from registry.design.record.testing import Pact
@@ -165,7 +166,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     },
     "topology": {format_label(field): ("topology", single_parser(field)) for field in topology.Topology.model_fields},
     "contract": {
-        "protocol": ("contract", build_choice_parser("protocol", contracts.Protocol)),
+        "protocol": ("contract", build_choice_parser("protocol", Protocol)),
         "protocol name": ("contract", single_parser("protocol_name")),
         "gateway or middleware": ("contract", single_parser("through", parse_system)),
         "provider's address": ("contract", single_parser("address")),

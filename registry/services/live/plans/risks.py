@@ -8,7 +8,6 @@ from datetime import datetime
 from registry.delivery.differences import SettingChange, find_repeated
 from registry.delivery.override_fitting import fit_override
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.models import Environment, Override, Revision
 from registry.services.live.plans.state import EnvironmentState, Rollback
 
@@ -80,7 +79,7 @@ def list_missing_urls(revision: Revision, environment: Environment) -> list[str]
     """Return the contracts that need a URL, and have none in this environment."""
     names = []
     for contract in revision.record.contracts:
-        needs_url = contract.protocol in CALL_PROTOCOLS or contract.base_urls
+        needs_url = contract.traits.is_call or contract.base_urls
         if needs_url and not contract.find_endpoint(environment.slug):
             names.append(str(contract.name))
     return names

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
-from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.record.protocols import get_traits
 from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.models.monitoring.observations import DETOUR
@@ -88,7 +88,7 @@ class CallComparison:
 
     def _list_calls_in_force(self, consumer: str, provider: str) -> list[Design]:
         designs = self.designs.by_pair.get((consumer, provider), ())
-        return [design for design in designs if design.is_in_force and design.protocol in CALL_PROTOCOLS]
+        return [design for design in designs if design.is_in_force and get_traits(design.protocol).is_call]
 
     def list_entries(self) -> Iterator[Entry]:
         for traffic in self.traffic_by_pair.values():

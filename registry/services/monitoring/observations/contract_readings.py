@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
-from registry.design.record.contracts import CALL_PROTOCOLS
+from registry.design.record.protocols import list_protocols
 from registry.formats.monitoring.telemetry import BY_NAME, Selector, describe_sources
 from registry.models import IndexedContract, Measurement, ObservedReading, TelemetryServer
 from registry.services.monitoring.observations.rows import upsert
@@ -70,7 +70,7 @@ def replace_all(server: TelemetryServer) -> None:
 
 
 def _build_rows(server: TelemetryServer) -> dict[tuple[int, str], dict[str, Any]]:
-    contracts = IndexedContract.objects.in_force().filter(protocol__in=CALL_PROTOCOLS)
+    contracts = IndexedContract.objects.in_force().filter(protocol__in=list_protocols(lambda traits: traits.is_call))
     contracts_by_pair = defaultdict(list)
     for row in contracts.values_list("consumer_slug", "provider_slug", "revision__integration", "name", "protocol"):
         contracts_by_pair[row[:2]].append(row[2:])

@@ -8,7 +8,6 @@ from functools import partial
 from registry.design.alerts.listing import format_decimal
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.durations import format_ms
 from registry.models.monitoring.history import Achievement
 from registry.services.monitoring.promises.evidence import Evidence
@@ -33,7 +32,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
         if achievement:
             state, text = _judge(name, Decimal(getattr(sla, name)), evidence, achievement, now)
             yield promise(state, text, charts, achievement.source, achievement.sampled_at)
-        elif not any(contract.protocol in CALL_PROTOCOLS for contract in record.contracts):
+        elif not any(contract.traits.is_call for contract in record.contracts):
             yield promise(
                 State.NOT_KNOWN, "Only calls are measured", Step("See the design", evidence.build_path("design"))
             )
