@@ -61,6 +61,7 @@ AuthenticationType = Literal[
     "none",
 ]
 Method = Literal["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"]
+GraphqlType = Literal["query", "mutation", "subscription"]
 ParameterLocation = Literal["query", "path", "cookie"]
 ParameterType = Literal["string", "integer", "number", "boolean", "array", "object"]
 FileFormat = Literal["csv", "json", "ndjson", "xml", "parquet", "avro", "fixed_width", "edi"]
@@ -232,6 +233,10 @@ class Operation(Part):
     """Only for a webhook or callback: its name. It needs no path, because the receiver chooses the address."""
     operation_id: Line | None = optional_field("createPayment", title="Operation ID", on_change=HARMLESS)
     """Only if OpenAPI and generated code call it differently than its name."""
+    graphql_type: GraphqlType | None = optional_field(
+        "query", title="GraphQL type", protocol="graphql", on_change=if_replaced(BREAKS_USERS)
+    )
+    """GraphQL: whether it reads, writes or subscribes."""
     summary: Line | None = optional_field(
         "Reserve the amount on the customer's card.", is_wording=True, on_change=HARMLESS
     )
@@ -403,6 +408,10 @@ class Contract(Part):
     """Whether the same request or file can be sent twice without harm."""
     idempotent_by_nature: YesNo | None = optional_field(True, title="Idempotent by its nature", on_change=HARMLESS)
     """Whether the SDKs also repeat each listed POST and PATCH of an idempotent contract that names no header."""
+    retries_only_queries: YesNo | None = optional_field(
+        True, title="Retry queries, never mutations", protocol="graphql", on_change=HARMLESS
+    )
+    """GraphQL: the SDKs read each request, repeat only queries, and count errors without data as failed."""
     idempotency_header: Line | None = optional_field("Idempotency-Key", on_change=HARMLESS)
     """The header that carries the idempotency key."""
     idempotency_key_lifetime: Duration | None = optional_field("P1D", on_change=HARMLESS)
@@ -439,6 +448,11 @@ class Contract(Part):
     @property
     def traits(self) -> Traits:
         return get_traits(self.protocol)
+
+    @property
+    def reads_graphql(self) -> bool:
+        """Whether the SDKs tell queries from mutations, and count errors in an answer with status 200."""
+        return self.traits.operation == "graphql" and bool(self.retries_only_queries)
 
     def find_endpoint(self, environment: str) -> str | None:
         """Return the provider's URL in an environment."""
