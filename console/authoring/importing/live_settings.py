@@ -11,7 +11,7 @@ from registry.document.blocks.listing import build_tree
 from registry.formats.importers.base import SettingBlock
 
 _SERVED = re.compile(
-    r"contracts\.\*\.(idempotent|idempotency_header|base_urls\.\*\.url|errors\.\*\.action"
+    r"contracts\.\*\.(idempotent|retries_only_queries|idempotency_header|base_urls\.\*\.url|errors\.\*\.action"
     r"|policy\..*(?<!operation)(?<!environment))"
     r"|topics\.\*\.(broker|kind|key|dead_letter|retry\..*)|ordering\.\*\.(guarantee|scope)|deduplication\.window"
     r"|monitoring\.tracing\.(headers|sampling\.\*\.percent)"

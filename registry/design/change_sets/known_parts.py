@@ -18,7 +18,16 @@ Value = TypeVar("Value")
 Plain = dict[str, Any]
 _OF_AUTHENTICATION = ("type", "second_type", "token_endpoint", "token_lifetime")
 _OF_DEFINITION = ("proto", "graphql", "exchange", "exchange_type", "file_format", "file_encoding", "delimiter")
-_OF_OPERATION = ("name", "method", "path", "webhook", "operation_id", "request_media_type", "request_schema")
+_OF_OPERATION = (
+    "name",
+    "method",
+    "path",
+    "webhook",
+    "operation_id",
+    "graphql_type",
+    "request_media_type",
+    "request_schema",
+)
 _OF_EVENT = (
     *("name", "type", "source", "subject", "published_by", "topic", "classification", "envelope", "media_type"),
     *("compatibility", "data_schema", "avro_schema", "proto_schema", "proto_message"),

@@ -85,6 +85,14 @@ class Operation:
     doc: str = ""
     is_deprecated: bool = False
     at: Position = START
+    is_anonymous: bool = False
+
+    @property
+    def real_name(self) -> str | None:
+        """A query without a name is known by its root field, if it has only one."""
+        if not self.is_anonymous:
+            return self.name
+        return self.returns if self.returns.isidentifier() else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -311,7 +319,13 @@ def iter_operations(document: DocumentNode) -> Iterator[Operation]:
             ]
             name = node.name.value if node.name else node.operation.value
             yield Operation(
-                node.operation.value, name, ", ".join(field_names), arguments, _get_doc(node), at=_get_position(node)
+                node.operation.value,
+                name,
+                ", ".join(field_names),
+                arguments,
+                _get_doc(node),
+                at=_get_position(node),
+                is_anonymous=not node.name,
             )
 
 

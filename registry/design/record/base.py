@@ -67,6 +67,11 @@ class Part(BaseModel):
         """The identifier of this item in its list, or None if it isn't set."""
         return None if self.KEY is None else getattr(self, self.KEY)
 
+    @property
+    def full_key(self) -> str | None:
+        """What tells it from items that may share its key, such as the errors of one status."""
+        return self.item_key
+
     @model_validator(mode="before")
     @classmethod
     def _drop_absent_values(cls, data: Any) -> Any:

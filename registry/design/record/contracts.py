@@ -232,7 +232,7 @@ class Operation(Part):
     webhook: Line | None = optional_field("paymentCaptured", on_change=HARMLESS)
     """Only for a webhook or callback: its name. It needs no path, because the receiver chooses the address."""
     operation_id: Line | None = optional_field("createPayment", title="Operation ID", on_change=HARMLESS)
-    """Only if OpenAPI and generated code call it differently than its name."""
+    """Only if OpenAPI and generated code call it differently than its name. For GraphQL, its real name."""
     graphql_type: GraphqlType | None = optional_field(
         "query", title="GraphQL type", protocol="graphql", on_change=if_replaced(BREAKS_USERS)
     )
@@ -267,6 +267,11 @@ class Operation(Part):
     """The bodies of failures. What the consumer does after one belongs in the contract's error table."""
     deprecation: Deprecation = Deprecation()
     """Only if the provider will end it."""
+
+    @property
+    def graphql_title(self) -> str:
+        """Such as "mutation chargeCard", or "" unless both parts are stated."""
+        return f"{self.graphql_type} {self.operation_id}" if self.graphql_type and self.operation_id else ""
 
 
 class Definition(Part):
@@ -357,11 +362,15 @@ class ErrorRow(Part):
     status: StatusRange | None = optional_field("429")
     """An HTTP status, a range such as 5xx, or a gRPC code."""
     code: Line | None = optional_field("RATE_LIMITED")
-    """The provider's error code."""
+    """The provider's error code. A status can have a row for each code. Services follow the one that repeats least."""
     action: ErrorAction | None = optional_field("back_off_retry_after")
     """What the consumer does. Its client library follows this. A retry waits as the contract's retries say."""
     notes: Line | None = optional_field("Wait as long as Retry-After says.", is_wording=True)
     """Additional information."""
+
+    @property
+    def full_key(self) -> str | None:
+        return f"{self.status} {self.code}" if self.status and self.code else self.status
 
     def covers(self, status: int) -> bool:
         """Whether this row applies to `status`: 502/503 lists two, 500-504 and 5xx are ranges."""
@@ -461,7 +470,28 @@ class Contract(Part):
                 return add_scheme(base_url.url)
         return None
 
+    @property
+    def applied_errors(self) -> tuple[ErrorRow, ...]:
+        """For each status, the row that repeats least. Clients don't read the provider's codes."""
+        rows: dict[str | int, ErrorRow] = {}
+        for index, row in enumerate(self.errors):
+            key = row.status or index
+            if key not in rows or self._rank_repeats(row) < self._rank_repeats(rows[key]):
+                rows[key] = row
+        return tuple(rows.values())
+
+    def _rank_repeats(self, row: ErrorRow) -> int:
+        if row.action in FORBID_RETRY:
+            # Skipping would let the other errors of this status pass for work that is done.
+            return 1 if row.action == "skip_as_duplicate" else 0
+        if row.action in ASK_FOR_RETRY:
+            return 5
+        if row.action == "refresh_credentials_and_retry_once":
+            return 3
+        # The remaining rows leave the decision to the list of retried statuses.
+        return 4 if any(map(row.covers, self.policy.retry.retry_on_statuses)) else 2
+
     def find_error_row(self, status: int) -> ErrorRow | None:
         """Return the row of the error table that applies to `status`. Exact rows take precedence over ranges."""
-        rows = [row for row in self.errors if row.covers(status)]
+        rows = [row for row in self.applied_errors if row.covers(status)]
         return min(rows, key=lambda row: row.status != str(status), default=None)

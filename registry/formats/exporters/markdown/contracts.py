@@ -61,12 +61,13 @@ def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
         ("Direction", RawMarkdown(f"{escape(contract.consumer)} → {escape(contract.provider)}")),
         ("Idempotency", _format_idempotency(contract)),
     )
-    by_nature = contract.idempotent_by_nature
+    by_nature, only_queries = contract.idempotent_by_nature, contract.retries_only_queries
     yield write_bullets(
         ("Protocol name", contract.protocol_name),
         ("Gateway or middleware", contract.through),
         ("Provider's address", escape_words(contract.address, "://|www") if contract.address else None),
         ("Idempotent by its nature", None if by_nature is None else _format_scalar(by_nature)),
+        ("Retry only queries", None if only_queries is None else _format_scalar(only_queries)),
         ("Idempotency key lifetime", format_iso_duration(contract.idempotency_key_lifetime)),
         ("Expected load", format_quantity(contract.expected_requests_per_minute, " requests per minute")),
         ("Data classification", format_choice(contract.classification)),
@@ -162,6 +163,7 @@ def _write_operation(operation: Operation) -> Iterator[str]:
     yield write_lines(("Endpoint", endpoint), *([("Summary", operation.summary)] if operation.summary else []))
     yield write_bullets(
         ("Webhook", operation.webhook),
+        ("GraphQL type", operation.graphql_type),
         ("Operation ID", operation.operation_id),
         ("Request media type", operation.request_media_type),
         *list_plain_values(operation),

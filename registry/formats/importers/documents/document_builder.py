@@ -27,7 +27,7 @@ NOTHING = re.compile(r"\s*(?:—|–|-+)?\s*")
 DERIVED_FIELDS = ("delays_ms", "listed")
 """Fields whose values are kept in another form."""
 LIVE_FIELDS = {
-    "contract": ("idempotent", "idempotent_by_nature", "idempotency_header"),
+    "contract": ("idempotent", "idempotent_by_nature", "retries_only_queries", "idempotency_header"),
     "contract.base_urls": ("url",),
     "contract.errors": ("action",),
     "operation": ("path",),

@@ -1,0 +1,77 @@
+"""Finds the type and the real name of a contract's GraphQL operations. Its source has what the record doesn't state."""
+
+import re
+from collections.abc import Iterable
+from functools import lru_cache
+
+from ..record.contracts import Contract, Operation
+from . import graphql
+from .syntax_problems import ParseError
+
+_WORD_BREAK = re.compile(r"_+|(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
+
+
+def list_graphql_operations(contract: Contract) -> list[Operation]:
+    """Return the listed operations, and then those that only the source has."""
+    listed = [complete_operation(contract, operation) for operation in contract.operations]
+    taken = {operation.name for operation in listed} | {operation.graphql_title for operation in listed}
+    offered = _read_source(contract.definition.graphql or "").values()
+    return listed + [operation for operation in offered if taken.isdisjoint((operation.name, operation.graphql_title))]
+
+
+def find_graphql_operation(contract: Contract, name: str | None) -> Operation | None:
+    """Return the operation that settings with this name are for."""
+    if not name:
+        return None
+    for operation in contract.operations:
+        if operation.name == name:
+            return complete_operation(contract, operation)
+    operation = complete_operation(contract, Operation(name=name))
+    return operation if operation.operation_id else None
+
+
+def complete_operation(contract: Contract, operation: Operation) -> Operation:
+    """Fill in the type and the real name, if the source has exactly one operation that fits."""
+    if contract.protocol != "graphql" or operation.graphql_title:
+        return operation
+    offered = _read_source(contract.definition.graphql or "")
+    if operation.operation_id:
+        candidates = [other for other in offered.values() if other.operation_id == operation.operation_id]
+    elif operation.name in offered:
+        candidates = [offered[operation.name]]
+    else:
+        candidates = [other for other in offered.values() if (other.operation_id or "").lower() == operation.name]
+    if len(candidates) != 1:
+        return operation
+    graphql_type = operation.graphql_type or candidates[0].graphql_type
+    return operation.model_copy(update={"graphql_type": graphql_type, "operation_id": candidates[0].operation_id})
+
+
+def name_operations(operations: Iterable[graphql.Operation]) -> dict[str, graphql.Operation]:
+    """Return the operations of a source by the names that they get in a record."""
+    named: dict[str, graphql.Operation] = {}
+    numbers: dict[str, int] = {}
+    for operation in operations:
+        name = stem = derive_name(operation.name) or operation.kind
+        while name in named:
+            numbers[stem] = numbers.get(stem, 1) + 1
+            name = f"{stem}-{numbers[stem]}"
+        named[name] = operation
+    return named
+
+
+def derive_name(real_name: str) -> str:
+    """Convert chargeCard to charge-card."""
+    return _WORD_BREAK.sub("-", real_name).lower().strip("-")[:80].rstrip("-")
+
+
+@lru_cache(maxsize=64)
+def _read_source(source: str) -> dict[str, Operation]:
+    try:
+        document = graphql.parse_document(source)
+    except ParseError:
+        return {}
+    return {
+        name: Operation(name=name).model_copy(update={"graphql_type": offered.kind, "operation_id": offered.real_name})
+        for name, offered in name_operations(graphql.iter_operations(document)).items()
+    }
