@@ -32,7 +32,7 @@ def iter_candidates(part: type[Part], name: str, number: int) -> Iterator[tuple[
     if name.endswith("_seconds"):
         # Longer times are printed in minutes.
         yield 61 + number % 50, str(61 + number % 50)
-    for amount in (number, 400 + number % 100, 11 + number % 80, 7, 9):
+    for amount in (number, 400 + number % 100, 11 + number % 80, 7, 9, 4_000 + number % 1_000):
         yield from ((form, str(amount)) for form in (amount, [amount], str(amount)))
     yield from ((True, ""), (False, ""))
 

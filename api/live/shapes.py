@@ -9,6 +9,7 @@ from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Sh
 from registry.design.record.contracts import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.design.record.topics import MessageRetry
+from registry.design.record.websockets import CloseAction, Resumption
 from registry.services.live.plans.state import RolloutOptions
 
 
@@ -45,6 +46,25 @@ class OtherOperation(Shape):
     """The path below the endpoint."""
 
 
+class ConnectionSettings(Shape):
+    """A connection that stays open."""
+
+    url: str | None = None
+    """The base URL in this environment, unless it is HTTP."""
+    heartbeat_interval_ms: int | None = None
+    """The time between two heartbeats."""
+    heartbeat_timeout_ms: int | None = None
+    """How long a heartbeat may stay unanswered."""
+    heartbeat_frame: str | None = None
+    """The frame that is sent instead of a ping."""
+    resumption: Resumption | None = None
+    """What becomes of missed frames."""
+    resume_from: str | None = None
+    """What the consumer sends to continue where it stopped."""
+    close_codes: dict[str, CloseAction] | None = None
+    """What to do after each close code."""
+
+
 class ContractSettings(Shape):
     """The settings for one contract. Fields that the design doesn't set are absent."""
 
@@ -55,7 +75,9 @@ class ContractSettings(Shape):
     provider: str | None = None
     """The system that responds."""
     endpoint: str | None = None
-    """The base URL in this environment."""
+    """The base URL in this environment. It is always HTTP: for a WebSocket, that of the opening request."""
+    connection: ConnectionSettings | None = None
+    """For WebSocket and AMQP: the values that the service's own code applies."""
     idempotent: bool | None = None
     """Whether repeating a call has no further effect."""
     idempotency_header: str | None = None

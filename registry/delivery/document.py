@@ -4,14 +4,16 @@ from collections.abc import Mapping
 from typing import Any
 
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Contract, Operation
+from registry.design.record.contracts import Contract, Definition, Operation
 from registry.design.record.derived_values import list_effective_topics, list_named_operations
 from registry.design.record.documents import dump, to_canonical_bytes
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
 from registry.design.record.policy import LIVE_PARTS, Backoff, OperationPolicy, Policy
+from registry.design.record.protocols import has_own_scheme
 from registry.design.record.repeats import READS, lists_only_reads
 from registry.design.record.topics import Topic
+from registry.design.record.websockets import CONNECTION_FIELDS, CloseCode, to_handshake_url
 
 from .operations import list_other_operations, list_routes
 
@@ -62,6 +64,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
             **{name: getattr(contract, name) for name in _SERVED},
             base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
             operations=_extract_served_operations(contract, environment),
+            definition=_extract_connection(contract),
             policy=contract.policy.for_environment(environment),
         )
         for contract in record.contracts
@@ -92,13 +95,16 @@ def _extract_served_operations(contract: Contract, environment: str) -> tuple[Op
 
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     policy = contract.policy.for_environment(environment)
-    endpoint = contract.find_endpoint(environment)
+    url = contract.find_endpoint(environment) or ""
+    endpoint = to_handshake_url(url)
     routes = list_routes(contract, environment)
     fields = {
         "protocol": contract.protocol,
         "consumer": contract.consumer,
         "provider": contract.provider,
-        "endpoint": endpoint,
+        # SDKs refuse a whole release for an endpoint that isn't HTTP.
+        "endpoint": endpoint if endpoint.startswith("http") else None,
+        "connection": _compile_connection(contract, url),
         "idempotent": contract.idempotent,
         "idempotency_header": contract.idempotency_header,
         "reads_only": lists_only_reads(contract) or None,
@@ -112,6 +118,22 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     }
     fields["retry"] |= _compile_delays(policy.retry)
     return _drop_empty(fields)
+
+
+def _compile_connection(contract: Contract, url: str) -> dict[str, Any]:
+    """Return the values that the service's own code applies."""
+    definition = _extract_connection(contract)
+    actions = {row.code: row.action for row in definition.close_codes}
+    own_url = url if has_own_scheme(url) else None
+    return _drop_empty({"url": own_url, **dump(definition), "close_codes": actions})
+
+
+def _extract_connection(contract: Contract) -> Definition:
+    if contract.traits.operation != "frame":
+        return Definition()
+    definition = contract.definition
+    rows = [CloseCode(code=row.code, action=row.action) for row in definition.close_codes if row.code and row.action]
+    return Definition(**{name: getattr(definition, name) for name in CONNECTION_FIELDS}, close_codes=tuple(rows))
 
 
 def _compile_operation(operation: Operation, overrides: OperationPolicy, common: Policy) -> dict[str, Any]:

@@ -16,6 +16,7 @@ BLANKS = {
     "headers": _HEADERS,
     "message_headers": _HEADERS,
     "columns": {"name": "", "type": "", "required": "", "description": ""},
+    "close_codes": {"code": "code", "meaning": "", "action": "action"},
     "errors": {"status": "status", "code": "", "action": "action"},
     "topics": {
         "name": "name",

@@ -22,7 +22,7 @@ from registry.design.record.notes import Note
 from registry.design.record.policy import Policy
 from registry.design.record.testing import Scenario
 from registry.design.record.topics import Topic
-from registry.design.record.websockets import Frame
+from registry.design.record.websockets import CONNECTION_FIELDS, Frame
 from registry.design.untrusted import parse_untrusted
 from registry.design.untrusted.json_comments import blank_comments
 from registry.design.writing.places import RecordNode
@@ -62,6 +62,7 @@ FIELD_ANCHORS = {
     "exchange_type": "{}-exchange",
     "routing_key": "{}-exchange",
     "message_headers": "{}-exchange",
+    **dict.fromkeys((*CONNECTION_FIELDS, "close_codes"), "{}-connection"),
     "file_pattern": "{}-files",
     "file_format": "{}-files",
     "file_encoding": "{}-files",

@@ -7,7 +7,7 @@ from ..record import DesignRecord, pointers
 from ..record.contracts import Contract, Operation
 
 _PARAMETER = re.compile(r"\{[^{}]*\}")
-_OWN_MACHINE = re.compile(r"(https?://)?(localhost|127\.)")
+_OWN_MACHINE = re.compile(r"([a-z]+://)?(localhost|127\.)")
 
 
 @dataclass(kw_only=True)

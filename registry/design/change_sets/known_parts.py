@@ -11,13 +11,23 @@ from typing import Any, TypeVar
 from ..record.base import Part
 from ..record.events import Event
 from ..record.topics import Topic
+from ..record.websockets import CONNECTION_FIELDS
 from ..skeletons import Template
 from .provided import Api, UsedOperation
 
 Value = TypeVar("Value")
 Plain = dict[str, Any]
 _OF_AUTHENTICATION = ("type", "second_type", "token_endpoint", "token_lifetime")
-_OF_DEFINITION = ("proto", "graphql", "exchange", "exchange_type", "file_format", "file_encoding", "delimiter")
+_OF_DEFINITION = (
+    "proto",
+    "graphql",
+    "exchange",
+    "exchange_type",
+    "file_format",
+    "file_encoding",
+    "delimiter",
+    *CONNECTION_FIELDS,
+)
 _OF_OPERATION = (
     "name",
     "method",
@@ -38,7 +48,8 @@ _OF_ROWS = {
     "headers": ("name", "required"),
     "responses": ("status", "media_type", "body_schema"),
     "error_responses": ("status", "media_type", "body_schema"),
-    "frames": ("name", "sent_by", "channel", "body_schema"),
+    "close_codes": ("code", "meaning"),
+    "frames": ("name", "real_name", "sent_by", "channel", "body_schema"),
     "columns": ("name", "type", "required"),
 }
 

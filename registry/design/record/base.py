@@ -24,6 +24,7 @@ from pydantic_core import PydanticCustomError
 
 from .durations import format_seconds
 from .meanings import Meaning, MeaningArguments, OnChange
+from .protocols import SCHEMES
 
 MAX_LIST_LENGTH = 200
 MAX_LINE_LENGTH = 300
@@ -201,7 +202,7 @@ def build_pattern_validator(kind: str, pattern: str, message: str, fix: str) -> 
     return AfterValidator(check)
 
 
-def _to_decimal_text(value: Any) -> Any:
+def to_decimal_text(value: Any) -> Any:
     """Convert numbers from YAML and JSON to decimal text, because floats would make hashes ambiguous."""
     if isinstance(value, bool) or not isinstance(value, int | float):
         return value
@@ -262,15 +263,19 @@ Slug = Annotated[
         "Use lower-case letters, digits, dots and hyphens, such as payments-api.",
     ),
 ]
-_URL_PATTERN = r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?"
+_AFTER_SCHEME = r"://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?"
+_URL_PATTERN = f"https?{_AFTER_SCHEME}"
 _URL_FIX = "Start with https:// or http://, such as https://payments.example.com/v1."
 _HOST_AND_PORT_PATTERN = r"(?:[A-Za-z0-9._\-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}"
 Url = Annotated[str, Field(max_length=2_000), build_pattern_validator("url", _URL_PATTERN, "is not a URL", _URL_FIX)]
 UrlOrHost = Annotated[
     str,
     Field(max_length=2_000),
-    build_pattern_validator("url", f"{_URL_PATTERN}|{_HOST_AND_PORT_PATTERN}", "is not a URL", _URL_FIX),
+    build_pattern_validator(
+        "url", f"(?:{'|'.join(SCHEMES)}){_AFTER_SCHEME}|{_HOST_AND_PORT_PATTERN}", "is not a URL", _URL_FIX
+    ),
 ]
+"""A rule checks that the scheme fits the contract's protocol."""
 Duration = Annotated[
     str,
     Field(max_length=40),
@@ -283,13 +288,13 @@ Duration = Annotated[
 ]
 Decimal = Annotated[
     str,
-    BeforeValidator(_to_decimal_text),
+    BeforeValidator(to_decimal_text),
     Field(max_length=20),
     build_pattern_validator("decimal", r"\d{1,12}(?:\.\d{1,6})?", "is not a number", "Write digits, such as 2 or 1.5."),
 ]
 Percent = Annotated[
     str,
-    BeforeValidator(_to_decimal_text),
+    BeforeValidator(to_decimal_text),
     Field(max_length=20),
     build_pattern_validator(
         "percent", r"\d{1,3}(?:\.\d{1,6})?", "is not a percentage", "Write a number from 0 to 100, such as 99.9."

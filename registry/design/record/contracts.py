@@ -43,7 +43,7 @@ from .meanings import (
 from .overview import Criticality
 from .policy import Policy
 from .protocols import Protocol, Traits, get_traits
-from .websockets import Frame
+from .websockets import CloseCode, Frame, Resumption
 
 FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
 ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
@@ -136,7 +136,7 @@ class BaseUrl(Part):
     url: UrlOrHost | None = optional_field(
         "https://payments.example.com/v1", address_of="provider", on_change=if_replaced(Compared("base_url"))
     )
-    """The address that paths are appended to. For gRPC over TLS, host:port is enough."""
+    """Paths are appended to it. It may begin with wss:// or amqps://, and be host:port for gRPC over TLS."""
 
 
 class Header(Part):
@@ -294,6 +294,26 @@ class Definition(Part):
     """GraphQL: the schema, or the queries and mutations that are used."""
     frames: tuple[Frame, ...] = list_field(protocol="websocket", on_change=once_stated(BREAKS_USERS))
     """WebSocket: the frames sent by either side."""
+    heartbeat_interval_ms: Integer | None = optional_field(
+        30_000, ge=1, le=86_400_000, protocol="websocket", on_change=NOT_COMPARED
+    )
+    """WebSocket: the time between two heartbeats."""
+    heartbeat_timeout_ms: Integer | None = optional_field(
+        10_000, ge=1, le=86_400_000, protocol="websocket", on_change=NOT_COMPARED
+    )
+    """WebSocket: how long a heartbeat may stay unanswered before the connection counts as lost."""
+    heartbeat_frame: Line | None = optional_field("HEARTBEAT", protocol="websocket", on_change=NOT_COMPARED)
+    """WebSocket: only if the heartbeat is one of the frames, and not the protocol's own ping."""
+    resumption: Resumption | None = optional_field(
+        "replayed", protocol="websocket", on_change=once_stated("not_compared")
+    )
+    """WebSocket: what becomes of the frames that were missed while the connection was down."""
+    resume_from: Line | None = optional_field(
+        "the last sequence number", protocol="websocket", on_change=once_stated("not_compared")
+    )
+    """WebSocket: what the consumer sends to continue where it stopped."""
+    close_codes: tuple[CloseCode, ...] = list_field(protocol="websocket", on_change=once_stated("not_compared"))
+    """WebSocket: what the consumer does after each close code."""
     exchange: Line | None = optional_field("orders", protocol="amqp", on_change=once_stated(BREAKS_READERS))
     """AMQP: the exchange that messages are published to."""
     exchange_type: ExchangeType | None = optional_field("topic", protocol="amqp", on_change=once_stated(BREAKS_READERS))

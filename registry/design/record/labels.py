@@ -45,13 +45,15 @@ _LABELS = {
     "alert_and_stop": "Alert engineering, do not retry",
     "refresh_credentials_and_retry_once": "Refresh credentials, retry once",
     "skip_as_duplicate": "Log and skip: already done",
+    "replaced_by_snapshot": "Replaced by a snapshot",
+    "start_new_session": "Start a new session",
     "cloudevents": "CloudEvents",
     "url": "URL",
     "sla": "Service levels",
     "base_urls": "Base URLs",
 }
 _ACRONYMS = {"rto": "RTO", "rpo": "RPO", "url": "URL", "p99": "p99", "id": "ID", "http": "HTTP"}
-_CHOICE_SETTINGS = {"protocol", "strategy", "jitter", "kind", "ordering", "forced"}
+_CHOICE_SETTINGS = {"protocol", "strategy", "jitter", "kind", "ordering", "forced", "resumption"}
 _UNIT_SUFFIXES = ("_ms", "_seconds", "_percent")
 
 

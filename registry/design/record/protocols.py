@@ -2,10 +2,14 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import chain
 from typing import Literal
 
 Protocol = Literal["rest", "grpc", "graphql", "websocket", "amqp", "file", "soap", "database", "other"]
 _HTTP_SCHEMES = ("https", "http")
+# Records from before these schemes were accepted have HTTP addresses.
+_SOCKET_SCHEMES = ("wss", "ws", *_HTTP_SCHEMES)
+_AMQP_SCHEMES = ("amqps", "amqp", *_HTTP_SCHEMES)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -16,9 +20,15 @@ class Traits:
     """What one operation is. The definition of an unread one is in notes and attachments."""
     sdks: Literal["apply", "apply_to_unary_calls", "hand_over"]
     """Whether the SDKs apply the settings and count the calls, or hand the values to the service's code."""
+    usual_type: Literal["synchronous", "asynchronous", "bidirectional", "file_based"] | None
+    """The type of an integration that has only this protocol."""
     is_http: bool
     """Whether each operation is answered with an HTTP status."""
+    is_routable: bool
+    """Whether it travels over HTTP to a base URL, so that a proxy can route it."""
     has_error_table: bool
+    telemetry: Literal["http", "grpc", "apart"] | None
+    """The metrics that count its calls. Traffic that is counted apart explains no direct call between two systems."""
 
     @property
     def is_call(self) -> bool:
@@ -29,29 +39,78 @@ class Traits:
     def is_unread(self) -> bool:
         return self.operation == "unread"
 
+    @property
+    def is_free_form(self) -> bool:
+        """Whether only people read its address and its definition."""
+        return self.is_unread and not self.is_call
+
+    @property
+    def is_indirect(self) -> bool:
+        """Whether a broker or a folder stands between the two sides."""
+        return self.operation in ("message", "file")
+
+    @property
+    def is_messaging(self) -> bool:
+        """Whether messages travel over a connection that the service's own code keeps open."""
+        return self.operation in ("frame", "message")
+
+    @property
+    def has_paths(self) -> bool:
+        return self.operation in ("route", "method")
+
+    @property
+    def has_definition(self) -> bool:
+        return self.operation not in ("route", "unread")
+
+    @property
+    def may_stream(self) -> bool:
+        """Whether its definition can have streams beside calls."""
+        return self.operation in ("method", "graphql")
+
 
 PROTOCOLS: dict[str, Traits] = {
-    "rest": Traits(schemes=_HTTP_SCHEMES, operation="route", sdks="apply", is_http=True, has_error_table=True),
-    "grpc": Traits(
-        schemes=_HTTP_SCHEMES, operation="method", sdks="apply_to_unary_calls", is_http=False, has_error_table=True
+    "rest": Traits(
+        schemes=_HTTP_SCHEMES, operation="route", sdks="apply", usual_type="synchronous",
+        is_http=True, is_routable=True, has_error_table=True, telemetry="http",
     ),
-    "graphql": Traits(schemes=_HTTP_SCHEMES, operation="graphql", sdks="apply", is_http=True, has_error_table=True),
+    "grpc": Traits(
+        schemes=_HTTP_SCHEMES, operation="method", sdks="apply_to_unary_calls", usual_type="synchronous",
+        is_http=False, is_routable=True, has_error_table=True, telemetry="grpc",
+    ),
+    "graphql": Traits(
+        schemes=_HTTP_SCHEMES, operation="graphql", sdks="apply", usual_type="synchronous",
+        is_http=True, is_routable=True, has_error_table=True, telemetry="http",
+    ),
     "websocket": Traits(
-        schemes=("wss", "ws", *_HTTP_SCHEMES), operation="frame", sdks="hand_over", is_http=False, has_error_table=True
+        schemes=_SOCKET_SCHEMES, operation="frame", sdks="hand_over", usual_type="bidirectional",
+        is_http=False, is_routable=True, has_error_table=True, telemetry=None,
     ),
     "amqp": Traits(
-        schemes=("amqps", "amqp", *_HTTP_SCHEMES),
-        operation="message",
-        sdks="hand_over",
-        is_http=False,
-        has_error_table=False,
+        schemes=_AMQP_SCHEMES, operation="message", sdks="hand_over", usual_type="asynchronous",
+        is_http=False, is_routable=False, has_error_table=False, telemetry="apart",
     ),
-    "file": Traits(schemes=(), operation="file", sdks="hand_over", is_http=False, has_error_table=False),
-    "soap": Traits(schemes=_HTTP_SCHEMES, operation="unread", sdks="apply", is_http=True, has_error_table=True),
-    "database": Traits(schemes=(), operation="unread", sdks="hand_over", is_http=False, has_error_table=False),
-    "other": Traits(schemes=_HTTP_SCHEMES, operation="unread", sdks="hand_over", is_http=False, has_error_table=False),
-}
-_NOT_STATED = Traits(schemes=_HTTP_SCHEMES, operation="route", sdks="hand_over", is_http=False, has_error_table=True)
+    "file": Traits(
+        schemes=(), operation="file", sdks="hand_over", usual_type="file_based",
+        is_http=False, is_routable=False, has_error_table=False, telemetry=None,
+    ),
+    "soap": Traits(
+        schemes=_HTTP_SCHEMES, operation="unread", sdks="apply", usual_type="synchronous",
+        is_http=True, is_routable=True, has_error_table=True, telemetry="http",
+    ),
+    "database": Traits(
+        schemes=(), operation="unread", sdks="hand_over", usual_type="synchronous",
+        is_http=False, is_routable=False, has_error_table=False, telemetry="apart",
+    ),
+    "other": Traits(
+        schemes=_HTTP_SCHEMES, operation="unread", sdks="hand_over", usual_type=None,
+        is_http=False, is_routable=False, has_error_table=False, telemetry=None,
+    ),
+}  # fmt: skip
+_NOT_STATED = Traits(
+    schemes=_HTTP_SCHEMES, operation="route", sdks="hand_over", usual_type=None,
+    is_http=False, is_routable=False, has_error_table=True, telemetry=None,
+)  # fmt: skip
+SCHEMES = sorted(set(chain.from_iterable(traits.schemes for traits in PROTOCOLS.values())))
 
 
 def get_traits(protocol: str | None) -> Traits:
@@ -62,3 +121,8 @@ def get_traits(protocol: str | None) -> Traits:
 def list_protocols(has_trait: Callable[[Traits], object]) -> tuple[str, ...]:
     """Return the names of the protocols with a trait, such as for a query."""
     return tuple(name for name, traits in PROTOCOLS.items() if has_trait(traits))
+
+
+def has_own_scheme(url: str) -> bool:
+    """Whether a base URL is no HTTP address."""
+    return "://" in url and not url.startswith(_HTTP_SCHEMES)

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Collection
 
-from ..definitions import proto
 from ..record.contracts import Operation
 from ..record.derived_names import derive_operation_name
 
@@ -17,18 +16,6 @@ def respell_grpc_address(address: str) -> str:
     if separator and scheme.lower() in _SCHEMES:
         return f"{_SCHEMES[scheme.lower()]}://{rest}"
     return address
-
-
-def list_method_paths(source: str | None) -> list[str] | None:
-    """Return None if the source can't be read, as while it is typed."""
-    file = proto.read(source).file if source else None
-    if file is None:
-        return None
-    paths = []
-    for service in file.services:
-        qualified_name = f"{file.package}.{service.name}" if file.package else service.name
-        paths += [f"/{qualified_name}/{method.name}" for method in service.methods]
-    return paths
 
 
 def build_operation(path: str, taken_names: Collection[str | None]) -> Operation | None:

@@ -5,7 +5,7 @@ from registry.design.writing.identities import Identities
 from registry.document.blocks.alert_routes import AlertRoutesBlock
 from registry.document.blocks.contracts import ContractBlock, ContractList, ErrorsBlock
 from registry.document.blocks.events import EventBlock, EventList
-from registry.document.blocks.lists import ListBlock
+from registry.document.blocks.frames import FrameBlock, FrameList
 from registry.document.blocks.metrics import MetricsBlock
 from registry.document.blocks.notes import NoteBlock, NoteList
 from registry.document.blocks.operations import DefinitionBlock, OperationBlock, OperationList
@@ -38,10 +38,10 @@ BLOCKS = {
     "contracts.*.definition": DefinitionBlock(
         "Definition", "definition", 4, asked_for="definitions", is_essential=True
     ),
-    "contracts.*.definition.frames": ListBlock("Frames", prompt="Type the name of a frame"),
-    "contracts.*.definition.frames.*": Block("Frame", "frame", 0, folds_in_long_list=True),
+    "contracts.*.definition.frames": FrameList("Frames", prompt="Type the name of a frame"),
+    "contracts.*.definition.frames.*": FrameBlock("Frame", "frame", 0, folds_in_long_list=True),
     "contracts.*.errors": ErrorsBlock("Error handling", "table", 4, asked_for="calls"),
-    "contracts.*.policy.retry": RetryBlock("Retries", "retry"),
+    "contracts.*.policy.retry": RetryBlock("Retries", "retry", asked_for="connections"),
     "contracts.*.policy.retry_budget": PolicyBlock("Retry budget", "retry_budget", asked_for="never"),
     "contracts.*.policy.circuit_breaker": BreakerBlock("Circuit breaker", "circuit_breaker"),
     "contracts.*.policy.rate_limit": PolicyBlock("Rate limits", "rate_limit"),

@@ -4,6 +4,7 @@ import re
 from typing import Any, get_args
 from urllib.parse import parse_qsl, urlsplit
 
+from registry.design.definitions import proto
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import Contract, Method, Operation
@@ -69,10 +70,10 @@ class DefinitionBlock(Block):
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         """The methods of a .proto are the contract's operations. One that the author has deleted stays deleted."""
         assert node.contract
-        paths = grpc.list_method_paths(node["proto"].stored)
+        paths = proto.read_methods(node["proto"].stored)
         if paths is None or node["proto"].stored == node.stored.proto:
             return []
-        old_paths = grpc.list_method_paths(node.stored.proto) or []
+        old_paths = proto.read_methods(node.stored.proto) or {}
         operations = node.contract["operations"]
         used_names = {settings.operation for settings in node.contract.stored.policy.operations}
         rows = []

@@ -6,7 +6,7 @@ from typing import Any
 
 from django.utils.safestring import SafeString
 
-from registry.design.record.protocols import get_traits
+from registry.design.record.protocols import Traits, get_traits
 from registry.document.alert_coverage import AlertRow
 from registry.document.block_form import BlockForm
 from registry.document.compared_nodes import has_changes
@@ -44,6 +44,10 @@ class Drawing:
             return protocol
         return "file" if self.view.record.has_only_files else None
 
+    @property
+    def traits(self) -> Traits:
+        return get_traits(self.protocol)
+
     @cached_property
     def is_unused(self) -> bool:
         if self.form or self.node.index is not None or self.node.is_stated:
@@ -65,9 +69,11 @@ class Drawing:
         record = self.view.record
         match self.node.block.asked_for:
             case "calls":
-                return get_traits(self.protocol).is_call
+                return self.traits.is_call
+            case "connections":
+                return self.traits.is_routable
             case "definitions":
-                return self.protocol in ("grpc", "graphql", "amqp", "file")
+                return self.traits.has_definition
             case "any call":
                 return any(contract.traits.is_call for contract in record.contracts)
             case "messages":

@@ -13,6 +13,8 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, labels
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.record.protocols import has_own_scheme
+from registry.design.record.websockets import CONNECTION_FIELDS
 from registry.models import Environment, Integration, Release
 
 Path = tuple[str, ...]
@@ -123,7 +125,14 @@ def _iter_contract_paths(contract: Contract, environment: str) -> Iterator[tuple
         yield name, (name,)
     for index, base_url in enumerate(contract.base_urls):
         if base_url.environment == environment:
-            yield f"base_urls.{index}.url", ("endpoint",)
+            yield (
+                f"base_urls.{index}.url",
+                ("connection", "url") if has_own_scheme(base_url.url or "") else ("endpoint",),
+            )
+    for name in CONNECTION_FIELDS:
+        yield f"definition.{name}", ("connection", name)
+    for index, close_code in enumerate(contract.definition.close_codes):
+        yield f"definition.close_codes.{index}.action", ("connection", "close_codes", close_code.code or "")
     for index, error in enumerate(contract.errors):
         yield f"errors.{index}.action", ("errors", error.status or "", "action")
     yield "policy.circuit_breaker", ("circuit_breaker", "forced")

@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from registry.design.definitions import paths, schedules
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Operation
+from registry.design.record.websockets import to_handshake_url
 
 FILE_PROBES = {"sftp": "sftp", "ftp": "ftp", "ftps": "ftp", "s3": "s3", "http": "http", "https": "http"}
 """The probe for each scheme of a location."""
@@ -69,7 +70,7 @@ def find_default_path(contract: Contract) -> str:
 
 def list_environments(contract: Contract, all_slugs: list[str]) -> list[str]:
     """Return the environments in which a contract can have a check. Brokers and folders need no base URL."""
-    if contract.protocol in ("amqp", "file"):
+    if contract.traits.is_indirect:
         return all_slugs
     slugs = (base_url.environment or "" for base_url in contract.base_urls)
     return [slug for slug in dict.fromkeys(slugs) if slug in all_slugs]
@@ -85,7 +86,7 @@ def build_synthetic_request(
     contract = next((candidate for candidate in record.contracts if candidate.name == name), None)
     if contract is None:
         raise CannotCheck(f"The approved version has no contract {name}.")
-    base = contract.find_endpoint(environment) or ""
+    base = to_handshake_url(contract.find_endpoint(environment) or "")
     limit_ms = min(contract.policy.for_environment(environment).timeouts.read_ms or DEFAULT_LIMIT_MS, MAX_LIMIT_MS)
     request = SyntheticRequest("GET", base, *_get_credential_header(contract), limit_ms)
     match contract.protocol:
@@ -95,7 +96,7 @@ def build_synthetic_request(
             return replace(request, method="CONNECT", url=url, probe="amqp", subject=exchange)
         case "file":
             return _build_folder_request(request, contract, path)
-        case "soap" | "database" | "other":
+        case _ if contract.traits.is_unread:
             raise CannotCheck("The registry has no check for this protocol.")
         case _ if not base:
             raise CannotCheck(f"The contract has no base URL for {environment}.")

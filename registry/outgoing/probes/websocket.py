@@ -10,6 +10,7 @@ import socket
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import InvalidStatus
 
+from registry.design.record.websockets import to_socket_url
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import RequestError
 from registry.outgoing.probes.access import Access
@@ -34,7 +35,7 @@ def probe(request: SyntheticRequest, access: Access) -> None:
 
 async def _receive_frame(sock: socket.socket, request: SyntheticRequest, access: Access) -> str | bytes | None:
     async with WithoutRedirects(
-        f"ws{request.url.removeprefix('http')}",
+        to_socket_url(request.url),
         sock=sock,
         ssl=access.create_tls_context() if request.url.startswith("https") else None,
         additional_headers=access.headers(request),

@@ -29,6 +29,18 @@ def read(text: str) -> ParseResult:
     return ParseResult(file, tuple(check(file)[:MAX_PROBLEMS]))
 
 
+def read_methods(source: str | None) -> dict[str, Method] | None:
+    """Return the methods by their paths, or None if the source can't be read, as while it is typed."""
+    file = read(source).file if source else None
+    if file is None:
+        return None
+    methods = {}
+    for service in file.services:
+        qualified_name = f"{file.package}.{service.name}" if file.package else service.name
+        methods |= {f"/{qualified_name}/{method.name}": method for method in service.methods}
+    return methods
+
+
 def list_missing_imports(file: ProtoFile) -> list[Import]:
     """Return the imported files whose declarations are unknown, because they are not part of protoc."""
     return [import_ for import_ in file.imports if import_.name not in FILES]

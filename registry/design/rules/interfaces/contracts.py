@@ -11,6 +11,7 @@ from ...record.contracts import ASK_FOR_RETRY, Authentication, BaseUrl, Contract
 from ...record.derived_values import list_named_operations
 from ...record.documents import dump
 from ...record.findings import Repair, Severity
+from ...record.protocols import SCHEMES, get_traits
 from ...record.repeats import UNSAFE_METHODS
 from ...record.testing import Pact
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
@@ -38,8 +39,8 @@ def check_protocol_mismatch(scope: Scope[Contract]) -> RuleResults:
     """
     kind = scope.record.overview.type
     protocol = scope.part.protocol
-    mismatches = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
-    if kind is not None and protocol in mismatches.get(kind, ()):
+    traits = scope.part.traits
+    if kind and protocol and traits.is_indirect and kind not in (traits.usual_type, "bidirectional"):
         kind_name, protocol_name = labels.format_choice(kind).lower(), labels.format_choice(protocol)
         yield (
             "protocol",
@@ -76,7 +77,7 @@ def check_protocol_unchecked(scope: Scope[Contract]) -> RuleResults:
     protocol = scope.part.protocol
     if protocol == "soap":
         yield "protocol", "SOAP operations and faults are not checked or compared.", "Attach the WSDL."
-    elif protocol in ("database", "other"):
+    elif scope.part.traits.is_free_form:
         message = "The details of this protocol are not checked or compared, and no proxy applies its settings."
         yield "protocol", message, "Describe them in a note."
 
@@ -250,7 +251,7 @@ def check_plain_http(scope: Scope[Contract]) -> RuleResults:
 
     Bad: http://payments.example.com. Good: https://payments.example.com. On localhost plain HTTP is fine.
 
-    Use https. Plain HTTP is allowed for localhost.
+    Use https, wss or amqps. Plain HTTP is allowed for localhost.
     """
     contract = scope.part
     steps = pointers.list_item_steps(contract.base_urls)
@@ -258,23 +259,31 @@ def check_plain_http(scope: Scope[Contract]) -> RuleResults:
         (f"base_urls{step}.url", base_url.url) for step, base_url in zip(steps, contract.base_urls, strict=True)
     ]
     for field, url in (*addresses, ("authentication.token_endpoint", contract.authentication.token_endpoint)):
-        if url and url.startswith("http://") and not _LOOPBACK.match(url.removeprefix("http://")):
-            yield field, f"{url[:200]} is not encrypted.", "Use https://."
+        scheme, _, rest = (url or "").partition("://")
+        if url and f"{scheme}s" in SCHEMES and not _LOOPBACK.match(rest):
+            yield field, f"{url[:200]} is not encrypted.", f"Use {scheme}s://."
 
 
-@rule("base-url-form", Severity.ERROR, "A base URL without a scheme", on=BaseUrl)
+@rule("base-url-form", Severity.ERROR, "A base URL without its protocol's scheme", on=BaseUrl)
 def check_base_url_form(scope: Scope[BaseUrl]) -> RuleResults:
     """Only gRPC names a server by host and port alone. Other clients need to know whether to use TLS.
 
     Bad: REST at payments.example.com:8443. Good: https://payments.example.com:8443.
 
-    Start the address with https:// or http://.
+    Start the address with https:// or http://. A WebSocket takes wss:// or ws://, and AMQP amqps:// or amqp://.
     """
-    url = scope.part.url
-    if url and "://" not in url and scope.contract.protocol not in ("grpc", None):
-        scheme = "http://" if _LOOPBACK.match(url) else "https://"
+    url, protocol = scope.part.url, scope.contract.protocol
+    if not url or not protocol:
+        return
+    schemes = scope.contract.traits.schemes or get_traits(None).schemes
+    encrypted, plain, *_ = prefixes = tuple(f"{scheme}://" for scheme in schemes)
+    fix = f"Start with {encrypted} or {plain}."
+    if "://" in url and not url.startswith(prefixes):
+        yield "url", f"{url.partition(':')[0]}:// doesn't fit the protocol {labels.format_choice(protocol)}.", fix
+    elif "://" not in url and protocol != "grpc":
+        scheme = plain if _LOOPBACK.match(url) else encrypted
         repair = set_value(f"Add {scheme}", "url", scheme + url)
-        yield "url", f"{url[:200]} is not a URL.", "Start with https:// or http://.", repair
+        yield "url", f"{url[:200]} is not a URL.", fix, repair
 
 
 @rule("base-url-shared", Severity.WARNING, "Two environments share one address", on=Contract)
@@ -403,7 +412,7 @@ def check_error_codes_foreign(scope: Scope[Contract]) -> RuleResults:
 
     Use the statuses of the contract's protocol.
     """
-    if scope.part.protocol not in ("grpc", "rest"):
+    if not scope.part.protocol or not scope.part.traits.has_paths:
         return
     is_grpc = scope.part.protocol == "grpc"
     foreign = [row.status for row in scope.part.errors if row.status and row.status[0].isdigit() == is_grpc]

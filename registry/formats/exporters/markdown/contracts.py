@@ -21,6 +21,7 @@ from registry.design.record.policy import (
     Timeouts,
 )
 from registry.design.record.topics import MessageRetry
+from registry.design.record.websockets import CONNECTION_FIELDS
 
 from .cells import (
     PLACEHOLDER,
@@ -133,12 +134,23 @@ def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
         if frame.channel:
             caption += f", on the channel {escape(frame.channel)}"
         yield caption
+        yield write_bullets(("Real name", frame.real_name))
         yield from write_fence("json", frame.body_schema, "Schema")
         yield from write_fence("json", frame.example, "Example")
         yield BlockEnd(frame_pointer)
-    elsewhere = ("proto", "graphql", "frames", "message_headers", "columns")
+    elsewhere = ("proto", "graphql", "frames", "message_headers", "columns", "close_codes", *CONNECTION_FIELDS)
     names = [name for name in Definition.model_fields if name not in elsewhere]
     yield write_bullets(*((labels.format_field(name), getattr(definition, name)) for name in names))
+    yield write_bullets(
+        ("Heartbeat interval", format_quantity(definition.heartbeat_interval_ms, " ms")),
+        ("Heartbeat timeout", format_quantity(definition.heartbeat_timeout_ms, " ms")),
+        ("Heartbeat frame", definition.heartbeat_frame),
+        ("Resumption", format_choice(definition.resumption)),
+        ("Resume from", definition.resume_from),
+    )
+    if definition.close_codes:
+        close_rows = [(row.code, row.meaning, format_choice(row.action)) for row in definition.close_codes]
+        yield write_table(("Close code", "Meaning", "Consumer Action"), close_rows)
     if definition.message_headers:
         rows = [(header.name, header.value, _format_required(header)) for header in definition.message_headers]
         yield write_table(("Message header", "Value", "Required"), rows)

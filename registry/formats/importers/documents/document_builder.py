@@ -87,6 +87,7 @@ class DocumentBuilder:
         self.heading = ""
         self.contract: Values = {}
         self.operation: Values = {}
+        self.frame: Values = {}
         self.event: Values = {}
         self.response: Values | None = None
         self.policy: Values = {}
@@ -210,7 +211,7 @@ class DocumentBuilder:
         first, _, rest = target.partition(".")
         if first in get_args(CHOICES["policy"]):
             return f"{self.get_target()}.policy.{target}"
-        if first not in ("contract", "operation", "event"):
+        if first not in ("contract", "operation", "frame", "event"):
             return target
         return f"{self.get_target()}.{rest}" if rest else self.get_target()
 
@@ -220,6 +221,7 @@ class DocumentBuilder:
         node: Values | None = {
             "contract": self.contract,
             "operation": self.operation,
+            "frame": self.frame,
             "response": self.response,
             "event": self.event,
             **{name: self.policy.setdefault(name, {}) for name in get_args(CHOICES["policy"]) if first == name},

@@ -58,7 +58,6 @@ class MarkdownReader(TableReader):
         self.title = title
         self.name = GENERIC_TITLE.sub("", format_title(title)) if title else ""
         self.enclosing_places: list[PlacedHeading] = []
-        self.frame: Values = {}
         self.scenario: str | None = None
         self.caption = ""
         self.caption_line = 0
@@ -256,6 +255,8 @@ class MarkdownReader(TableReader):
         rule = PAIRS.get(place, {}).get(label) or self.find_shared_rule(label)
         if rule and rule[0] == "response" and self.response is None:
             rule = PAIRS[place]["request media type"]
+        if rule and rule[0] == "frame" and not self.frame:
+            rule = None
         if not block.value and self._begins_response(block.line, block.label):
             return
         if self._read_scenarios_pair(block, label) or self._read_headers_pair(block, label):

@@ -36,7 +36,7 @@ from .units import add_unit_of_label, has_own_remark
 from .upright_tables import LabeledCell, is_upright, list_cells
 from .windows import is_own_window, parse_window
 
-TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns"}
+TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns", "close code": "close codes"}
 COVER_COLUMNS = frozenset(("version", "date", "author", "changes", "role", "name", "signature"))
 NAMING_COLUMNS = (
     "system",

@@ -16,6 +16,7 @@ from registry.design.record.protocols import Protocol
 from registry.design.record.saga import Saga
 from registry.design.record.sla import ServiceLevels
 from registry.design.record.testing import Pact
+from registry.design.record.websockets import CloseAction, Resumption
 
 from ..coercion import to_choice, to_url
 from .blocks import split_list, strip_markdown, to_short_text
@@ -176,6 +177,17 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
             format_label(field): ("contract.definition", single_parser(field))
             for field in ("exchange", "routing_key", "file_pattern", "file_encoding", "location", "schedule")
         },
+        "real name": ("frame", single_parser("real_name")),
+        **{
+            format_label(field.removesuffix("_ms")): (
+                "contract.definition",
+                build_field_parser(contracts.Definition, field),
+            )
+            for field in ("heartbeat_interval_ms", "heartbeat_timeout_ms")
+        },
+        "heartbeat frame": ("contract.definition", single_parser("heartbeat_frame")),
+        "resumption": ("contract.definition", build_choice_parser("resumption", Resumption)),
+        "resume from": ("contract.definition", single_parser("resume_from")),
         "exchange type": ("contract.definition", build_choice_parser("exchange_type", contracts.ExchangeType)),
         "file format": ("contract.definition", build_choice_parser("file_format", contracts.FileFormat)),
         "delimiter": ("contract.definition", build_choice_parser("delimiter", contracts.Delimiter)),
@@ -344,6 +356,14 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
             "type": build_choice_parser("type", contracts.ParameterType),
             "required": single_parser("required", parse_flag),
             "description": single_parser("description"),
+        },
+    ),
+    "close codes": (
+        "contract.definition.close_codes",
+        {
+            "close code": single_parser("code"),
+            "meaning": single_parser("meaning"),
+            "consumer action": build_choice_parser("action", CloseAction),
         },
     ),
     "message headers": (
