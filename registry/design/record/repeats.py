@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from .contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract, Operation
+from .operation_policies import list_ordinary_operations, list_own_policies, normalize_path
 from .policy import OperationPolicy, Retry
 
 READS = ("GET", "HEAD", "OPTIONS")
@@ -47,6 +48,9 @@ def is_repeated_by_files(call: Call, *, is_reads_only: bool) -> bool:
 def build_call(contract: Contract, operation: Operation, own_policy: OperationPolicy | None = None) -> Call:
     """An operation without a path stands for the calls that the contract doesn't list."""
     answer = own_policy.idempotent if own_policy else None
+    if contract.reads_graphql:
+        is_safe = operation.graphql_type == "query" and answer is not False
+        return Call(protocol=contract.protocol, method="POST", contract=False, operation=is_safe, has_key=False)
     if answer is None and is_covered_by_nature(contract, operation):
         answer = True
     return Call(
@@ -59,6 +63,8 @@ def build_call(contract: Contract, operation: Operation, own_policy: OperationPo
 
 
 def is_safe_by_nature(contract: Contract) -> bool:
+    if contract.reads_graphql:
+        return False
     return bool(contract.idempotent and contract.idempotent_by_nature and not contract.idempotency_header)
 
 
@@ -102,3 +108,45 @@ def retries_doubtful_failures(contract: Contract, retry: Retry) -> bool:
     return retries_any_failure(
         contract.model_copy(update={"errors": rows}), retry.model_copy(update={"retry_on_statuses": statuses})
     )
+
+
+def repeats_mutations_by_accident(contract: Contract) -> bool:
+    """Whether the answer for one GraphQL operation makes the SDKs repeat all others, which share its path.
+
+    A key header is no accident: it is signed for all calls.
+    """
+    if contract.traits.operation != "graphql" or contract.reads_graphql:
+        return False
+    if is_repeated(build_call(contract, Operation())):
+        return False
+    routes = list_own_policies(contract)
+    if _may_have_mutations(contract):
+        routes += [(operation, OperationPolicy()) for operation in list_ordinary_operations(contract)]
+    return any(
+        _may_receive_mutations(contract, operation)
+        and is_repeated(build_call(contract, operation, own_policy))
+        and _retries_anywhere(contract, own_policy)
+        for operation, own_policy in routes
+    )
+
+
+def _may_have_mutations(contract: Contract) -> bool:
+    types = {operation.graphql_type for operation in contract.operations}
+    if source := contract.definition.graphql:
+        return "mutation" in types or "mutation" in source.lower()
+    return types != {"query"}
+
+
+def _may_receive_mutations(contract: Contract, operation: Operation) -> bool:
+    """No call goes to a path such as /report if the base URL is already the whole address."""
+    if operation.method not in (None, "POST"):
+        return False
+    path = normalize_path(operation).rstrip("/")
+    urls = [base_url.url.rstrip("/") for base_url in contract.base_urls if base_url.url]
+    return not urls or any(url.endswith(path) or not url.endswith("/graphql") for url in urls)
+
+
+def _retries_anywhere(contract: Contract, own_policy: OperationPolicy) -> bool:
+    environments = ["", *(own.environment or "" for own in contract.policy.environments)]
+    retries = (contract.policy.for_environment(name).for_operation(own_policy).retry for name in environments)
+    return any(retry.max_retries and retries_doubtful_failures(contract, retry) for retry in retries)
