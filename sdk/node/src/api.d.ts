@@ -158,6 +158,18 @@ export type Contract = Readonly<{
   otherOperations?: readonly Pick<Operation, "method" | "pattern">[];
   /** The operation whose settings were applied for a call. */
   operation?: Operation;
+  /** Absent unless "Retry queries, never mutations" is signed. */
+  graphqlOperations?: readonly GraphqlOperation[];
+  /** The values of a WebSocket or an AMQP connection, which the service's own code applies. */
+  connection?: Readonly<Record<string, unknown>>;
+}>;
+
+/** A GraphQL operation with settings of its own. It is found by its name, or by its single root field. */
+export type GraphqlOperation = Readonly<{
+  type?: string;
+  operationName?: string;
+  rootField?: string;
+  settings: Operation;
 }>;
 
 export type Timeouts = Contract["timeouts"];

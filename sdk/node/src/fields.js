@@ -26,6 +26,12 @@ class Fields {
     return new Fields(this.#values[name] ?? {}, this.#buildPath(name));
   }
 
+  /** Returns a nested object's values without checking them. Anything else is empty. @param {string} name */
+  copy(name) {
+    const values = this.#values[name];
+    return Object.freeze(typeof values === "object" && !Array.isArray(values) ? { ...values } : {});
+  }
+
   /** @template T @param {string} name @param {(fields: Fields, key: string) => T} read */
   map(name, read) {
     const parent = this.object(name);

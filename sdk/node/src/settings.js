@@ -89,6 +89,7 @@ function parseContent(fields, canShare, mode) {
  * @returns {api.Contract}
  */
 function parseContract(fields, name, canShare, mode) {
+  const graphql = fields.object("graphql");
   return {
     name,
     endpoint: fields.text("endpoint", ENDPOINT),
@@ -105,6 +106,20 @@ function parseContract(fields, name, canShare, mode) {
     ...(fields.has("other_operations") && {
       otherOperations: fields.list("other_operations", (rows, index) => parseOperation(rows.object(index), mode)),
     }),
+    ...(graphql.boolean("retries_only_queries") && {
+      graphqlOperations: graphql.list("operations", (rows, index) => parseGraphqlOperation(rows.object(index), mode)),
+    }),
+    connection: fields.copy("connection"),
+  };
+}
+
+/** @param {Fields} fields @param {api.Mode} mode @returns {api.GraphqlOperation} */
+function parseGraphqlOperation(fields, mode) {
+  return {
+    type: fields.text("type"),
+    operationName: fields.text("operation_name"),
+    rootField: fields.text("root_field"),
+    settings: parseOperation(fields, mode, "/"),
   };
 }
 
@@ -119,8 +134,7 @@ function parseTimeouts(fields, mode) {
 }
 
 /** @param {Fields} fields @param {api.Mode} mode @returns {api.Operation} */
-function parseOperation(fields, mode) {
-  const path = fields.text("path", PATH) ?? fields.missing("path");
+function parseOperation(fields, mode, path = fields.text("path", PATH) ?? fields.missing("path")) {
   const literals = path.replace(/\/$/, "").split(PARAMETERS);
   const source = literals.map((literal) => literal.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("[^/]+");
   return {

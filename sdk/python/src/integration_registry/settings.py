@@ -3,7 +3,7 @@
 import hashlib
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from random import Random
@@ -144,6 +144,16 @@ class Operation:
     timeouts: Timeouts
 
 
+@dataclass(frozen=True, slots=True)
+class GraphqlOperation:
+    """A GraphQL operation with settings of its own. It is found by its name, or by its single root field."""
+
+    type: str | None
+    operation_name: str | None
+    root_field: str | None
+    settings: Operation
+
+
 def _is_never_repeated(operation: Operation) -> bool:
     return operation.idempotent is False or not operation.retry.max_retries
 
@@ -179,6 +189,10 @@ class Contract:
     """The operation whose settings `for_call` has applied."""
     other_operations: tuple[Operation, ...] = ()
     """Those that end like one of `operations`, but have the contract's settings. Only method and pattern count."""
+    graphql_operations: tuple[GraphqlOperation, ...] | None = None
+    """None unless "Retry queries, never mutations" is signed."""
+    connection: Mapping[str, Any] = field(default_factory=dict, hash=False)
+    """The values of a WebSocket or an AMQP connection, which the service's own code applies."""
 
     @property
     def has_shared_limits(self) -> bool:
@@ -190,7 +204,8 @@ class Contract:
 
     @property
     def has_retries(self) -> bool:
-        return self.retry.max_retries > 0 or any(operation.retry.max_retries for operation in self.operations)
+        operations = (*self.operations, *(operation.settings for operation in self.graphql_operations or ()))
+        return self.retry.max_retries > 0 or any(operation.retry.max_retries for operation in operations)
 
     def for_call(self, method: str, path: str, base_path: str = "") -> "Contract":
         """Return the settings for one call. `path` is percent-encoded, and `base_path` is that of the endpoint.
@@ -393,6 +408,12 @@ class _Part:
             raise self.build_error(name, f"has more than {bounds.MOST_ITEMS:,} entries")
         return list(value)
 
+    def rows(self, name: str) -> Iterator["_Part"]:
+        for index, row in enumerate(self.items(name)):
+            if not isinstance(row, Mapping):
+                raise self.build_error(f"{name}[{index}]", "is not an object")
+            yield _Part(self.path_of(f"{name}[{index}]"), row)
+
     def text(self, name: str, matching: "re.Pattern[str] | None" = None) -> str | None:
         value = self.values.get(name)
         if value is None:
@@ -463,6 +484,7 @@ def _parse_content(root: _Part, mode: Mode, *, can_share: bool) -> dict[str, Any
 
 def _parse_contract(name: str, part: _Part, mode: Mode, *, can_share: bool) -> Contract:
     limits = part.part("rate_limit") or _Part("", {})
+    connection = part.values.get("connection")
     return Contract(
         name=name,
         protocol=part.text("protocol"),
@@ -473,24 +495,34 @@ def _parse_contract(name: str, part: _Part, mode: Mode, *, can_share: bool) -> C
         breaker=_parse_optional(part, "circuit_breaker", _parse_breaker, None),
         limits=_parse_limits(limits, can_share=can_share),
         timeouts=_parse_timeouts(part.part("timeouts"), mode),
-        errors=tuple(_parse_error_row(part, index, row) for index, row in enumerate(part.items("errors"))),
+        errors=tuple(map(_parse_error_row, part.rows("errors"))),
         retry_budget=_parse_optional(part, "retry_budget", _parse_retry_budget, None),
         max_concurrent_calls=limits.integer("max_concurrent_calls", bounds.WHOLE["rate_limit.max_concurrent_calls"]),
         operations=_parse_operations(part, "operations", mode),
         other_operations=_parse_operations(part, "other_operations", mode),
+        graphql_operations=_parse_graphql(part.part("graphql"), mode),
+        connection=dict(connection) if isinstance(connection, Mapping) else {},
     )
 
 
+def _parse_graphql(part: _Part | None, mode: Mode) -> tuple[GraphqlOperation, ...] | None:
+    if part is None or not part.boolean("retries_only_queries"):
+        return None
+    operations = []
+    for row in part.rows("operations"):
+        settings = _parse_operation(row, "/", mode)
+        operations.append(
+            GraphqlOperation(row.text("type"), row.text("operation_name"), row.text("root_field"), settings)
+        )
+    return tuple(operations)
+
+
 def _parse_operations(contract: _Part, name: str, mode: Mode) -> tuple[Operation, ...]:
-    rows = enumerate(contract.items(name))
-    return tuple(_parse_operation(contract, f"{name}[{index}]", row, mode) for index, row in rows)
+    rows = contract.rows(name)
+    return tuple(_parse_operation(row, row.text("path", _PATH) or row.required_text("path"), mode) for row in rows)
 
 
-def _parse_operation(contract: _Part, place: str, row: Any, mode: Mode) -> Operation:
-    if not isinstance(row, Mapping):
-        raise contract.build_error(place, "is not an object")
-    part = _Part(contract.path_of(place), row)
-    path = part.text("path", _PATH) or part.required_text("path")
+def _parse_operation(part: _Part, path: str, mode: Mode) -> Operation:
     literals = _PARAMETERS.split(path.rstrip("/"))
     return Operation(
         name=part.text("name"),
@@ -571,10 +603,7 @@ def _parse_timeouts(part: _Part | None, mode: Mode) -> Timeouts:
     return replace(blank, **part.read_integers("timeouts", ("connect_ms", "read_ms", "total_ms")))
 
 
-def _parse_error_row(contract: _Part, index: int, row: Any) -> ErrorRow:
-    if not isinstance(row, Mapping):
-        raise contract.build_error(f"errors[{index}]", "is not an object")
-    part = _Part(contract.path_of(f"errors[{index}]"), row)
+def _parse_error_row(part: _Part) -> ErrorRow:
     return ErrorRow(
         status=part.text("status") or "", code=part.text("code"), action=part.one_of("action", bounds.ERROR_ACTIONS)
     )

@@ -2,6 +2,7 @@ package integrationregistry;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -9,7 +10,8 @@ import java.util.regex.Pattern;
  * How a consumer calls a provider. The endpoint, the idempotency header, the breaker and the retry budget may be null.
  * {@code maxConcurrentCalls} is 0 if there is no such limit. {@code idempotent} is also true if the design record
  * doesn't say; {@code isDeclaredIdempotent} is not. {@code otherOperations} end like one of {@code operations}, but
- * have the contract's settings: only their methods and paths count.
+ * have the contract's settings: only their methods and paths count. {@code graphqlOperations} is null unless "Retry
+ * queries, never mutations" is signed. The service's own code applies {@code connection}, for a WebSocket or AMQP.
  */
 public record Contract(
     String name,
@@ -25,7 +27,29 @@ public record Contract(
     int maxConcurrentCalls,
     List<Operation> operations,
     boolean isDeclaredIdempotent,
-    List<Operation> otherOperations) {
+    List<Operation> otherOperations,
+    List<GraphqlOperation> graphqlOperations,
+    Map<String, Object> connection) {
+
+  public Contract(
+      String name,
+      String endpoint,
+      boolean idempotent,
+      String idempotencyHeader,
+      Retry retry,
+      Breaker breaker,
+      List<Limit> limits,
+      Timeouts timeouts,
+      List<ErrorRow> errors,
+      RetryBudget retryBudget,
+      int maxConcurrentCalls,
+      List<Operation> operations,
+      boolean isDeclaredIdempotent,
+      List<Operation> otherOperations) {
+    this(
+        name, endpoint, idempotent, idempotencyHeader, retry, breaker, limits, timeouts, errors, retryBudget,
+        maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations, null, Map.of());
+  }
 
   public Contract(
       String name,
@@ -64,6 +88,9 @@ public record Contract(
   /** An operation with settings of its own. {@code path} is a regular expression. The first three may be null. */
   public record Operation(
       String name, String method, Boolean idempotent, Pattern path, Retry retry, Timeouts timeouts) {}
+
+  /** A GraphQL operation is found by its name, or by its single root field. The first three may be null. */
+  public record GraphqlOperation(String type, String operationName, String rootField, Operation settings) {}
 
   /** How many retries all calls may make together in any ten seconds. */
   public record RetryBudget(int sharePercent, int minimumRetries) {}
@@ -166,7 +193,12 @@ public record Contract(
     boolean isIdempotent = operation.idempotent == null ? idempotent : operation.idempotent;
     return new Contract(
         name, endpoint, isIdempotent, idempotencyHeader, operation.retry, breaker, limits, operation.timeouts, errors,
-        retryBudget, maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations);
+        retryBudget, maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations, graphqlOperations,
+        connection);
+  }
+
+  boolean readsGraphql() {
+    return graphqlOperations != null;
   }
 
   /** Returns the row of the error table for a status. An exact status takes precedence over a range. */

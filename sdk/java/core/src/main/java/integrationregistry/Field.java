@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Instant;
@@ -8,6 +9,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -59,6 +61,12 @@ record Field(String path, JsonNode value) {
       items.add(read.apply(new Field(path + "[" + items.size() + "]", item).required()));
     }
     return List.copyOf(items);
+  }
+
+  /** Returns an object's values without checking them. Anything else is empty. */
+  Map<String, Object> copy() {
+    var type = new TypeReference<Map<String, Object>>() {};
+    return value.isObject() ? Collections.unmodifiableMap(JSON.convertValue(value, type)) : Map.of();
   }
 
   String text() {

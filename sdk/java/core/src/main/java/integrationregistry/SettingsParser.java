@@ -99,12 +99,29 @@ final class SettingsParser {
         contract.get("rate_limit").get("max_concurrent_calls").integer(1, 1_000_000, 0),
         contract.get("operations").list(this::parseOperation),
         contract.get("idempotent").bool(false),
-        contract.get("other_operations").list(this::parseOperation));
+        contract.get("other_operations").list(this::parseOperation),
+        parseGraphql(contract.get("graphql")),
+        contract.get("connection").copy());
+  }
+
+  private List<Contract.GraphqlOperation> parseGraphql(Field graphql) {
+    if (!graphql.get("retries_only_queries").bool(false)) {
+      return null;
+    }
+    return graphql.get("operations").list(operation -> new Contract.GraphqlOperation(
+        operation.get("type").text(),
+        operation.get("operation_name").text(),
+        operation.get("root_field").text(),
+        parseOperation(operation, "")));
   }
 
   private Contract.Operation parseOperation(Field operation) {
     String path = operation.get("path").required().text(PATH).replaceFirst("/$", "");
     String pattern = Arrays.stream(PARAMETERS.split(path, -1)).map(Pattern::quote).collect(Collectors.joining("[^/]+"));
+    return parseOperation(operation, pattern);
+  }
+
+  private Contract.Operation parseOperation(Field operation, String pattern) {
     Field idempotent = operation.get("idempotent");
     return new Contract.Operation(
         operation.get("name").text(),
