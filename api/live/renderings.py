@@ -10,6 +10,7 @@ from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats import dialects
 from registry.formats.dialects import Dialect, Rendering, neighbours
+from registry.services.live.streams import add_streams
 
 
 @settings_view
@@ -76,7 +77,8 @@ def _resolve(
     if selected_dialect is None:
         fix = f"Valid values: {', '.join(option.name for option in dialects.DIALECTS)}."
         return problem_response(request, "not-found", "There is no such dialect.", fix=fix)
-    settings = dialects.add_compatibility(protocol_clients.parse_settings(release), follows_0_4=grant.follows_0_4)
+    settings = add_streams(protocol_clients.parse_settings(release))
+    settings = dialects.add_compatibility(settings, follows_0_4=grant.follows_0_4)
     contract = request.GET.get("contract", "")
     if contract and contract not in settings["contracts"]:
         return problem_response(request, "not-found", "These settings have no contract of that name.")

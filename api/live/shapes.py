@@ -98,6 +98,8 @@ class ContractSettings(Shape):
     """What to do after each kind of error."""
     operations: list[OperationSettings] | None = None
     """Operations with settings of their own. The first one that matches a call applies."""
+    streams: list[str] | None = None
+    """The paths of streaming gRPC methods, or the names of subscriptions. A call's timeouts aren't meant for them."""
     other_operations: list[OtherOperation] | None = None
     """Operations whose path ends like one in `operations`. Only a client that guesses by a path's ending needs them."""
 

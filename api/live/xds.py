@@ -17,6 +17,7 @@ from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats.dialects import envoy
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
+from registry.services.live.streams import add_streams
 from registry.support.errors import Invalid
 
 TYPES = {"clusters": envoy.CLUSTER, "routes": envoy.ROUTES}
@@ -124,7 +125,7 @@ def _build_resources(grant: Grant, kind: str, authorities: str) -> list[dict[str
     documents = [
         _keep_outgoing_contracts(grant, protocol_clients.parse_settings(release)) for release in grant.releases
     ]
-    clusters, routes = envoy.build_resources(documents, authorities=authorities)
+    clusters, routes = envoy.build_resources(map(add_streams, documents), authorities=authorities)
     return clusters if kind == "clusters" else routes
 
 

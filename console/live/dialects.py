@@ -14,6 +14,7 @@ from console.requests import PageRequest
 from registry.delivery.document import compile_settings
 from registry.formats.dialects import DIALECTS, Dialect, add_compatibility, find, neighbours
 from registry.models import Compatibility, Environment, Integration, Release
+from registry.services.live.streams import add_streams
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +95,8 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
         release = issued.select_related("revision").order_by("-number").first()
         if release is not None:
             origin = f"version {release.revision.version}, as it is live"
-            settings = add_compatibility(release.settings | {"integration": integration.slug}, follows_0_4=follows_0_4)
+            settings = release.settings | {"integration": integration.slug, "content_hash": release.content_hash}
+            settings = add_compatibility(add_streams(settings), follows_0_4=follows_0_4)
             return ChosenSettings(environment, settings, "", origin)
     revision = subject.get_revision(integration, version)
     settings = compile_settings(revision.record, environment.slug) | {"integration": integration.slug}

@@ -94,7 +94,7 @@ def _flatten(settings: Mapping[str, Any]) -> Iterator[tuple[Path, Any]]:
 
 def _flatten_group(path: Path, group: Mapping[str, Any]) -> Iterator[tuple[Path, Any]]:
     for name, setting in group.items():
-        if name == "other_operations":
+        if name in ("other_operations", "streams"):
             continue  # they have no values
         if name == "operations":
             for operation in setting:

@@ -14,6 +14,7 @@ from registry.design.record.protocols import has_own_scheme
 from registry.design.record.repeats import READS, lists_only_reads
 from registry.design.record.topics import Topic
 from registry.design.record.websockets import CONNECTION_FIELDS, CloseCode, to_handshake_url
+from registry.design.streams import list_streams
 
 from .operations import list_other_operations, list_routes
 
@@ -117,7 +118,13 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         ],
     }
     fields["retry"] |= _compile_delays(policy.retry)
-    return _drop_empty(fields)
+    return _drop_empty(fields) | _compile_streams(contract)
+
+
+def _compile_streams(contract: Contract) -> dict[str, Any]:
+    """An empty list says that there are none."""
+    streams = list_streams(contract)
+    return {} if streams is None else {"streams": streams}
 
 
 def _compile_connection(contract: Contract, url: str) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from registry.design.record import labels
 from registry.design.record.durations import format_waits
 from registry.design.record.findings import Severity
 from registry.design.record.policy import LIMITS_BY_ACTION, LIVE_PARTS, OPERATION_PARTS
-from registry.design.record.protocols import list_protocols
+from registry.design.record.protocols import Traits, get_traits, list_protocols
 
 Settings = Mapping[str, Any]
 """The settings of one integration in one environment, in the format in which they are served."""
@@ -29,6 +29,7 @@ HTTP = list_protocols(lambda traits: traits.is_http)
 HTTP_AND_GRPC = list_protocols(lambda traits: traits.is_call)
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
+MAX_NAMED_PATHS = 5
 NAME_SEPARATOR = "--"
 """Stands between the integration and the contract in a unique name."""
 ORDER = [f"{part}.{name}" for part, kind in LIVE_PARTS.items() for name in kind.model_fields]
@@ -135,6 +136,10 @@ class Contract:
     @property
     def protocol(self) -> str:
         return str(self.settings.get("protocol", "rest"))
+
+    @property
+    def traits(self) -> Traits:
+        return get_traits(self.protocol)
 
     def peek(self, path: str) -> Any:
         """Return a value without marking it as used, or None if it is not stated."""
@@ -302,11 +307,32 @@ class Contract:
         if self.peek("errors"):
             description = f"{len(self.peek('errors'))} rows of the error table"
             self.lose("errors", "Your code has to handle them.", Severity.HINT, designed=description)
+        self._note_streams()
+        self._note_graphql()
         position = {f"{self.pointer}.{path}": index for index, path in enumerate(ORDER)}
         # Two routes of one operation can have the same loss.
         return sorted(dict.fromkeys(self.losses), key=lambda loss: position.get(loss.path, len(position))) + [
             *self._iter_operation_losses(library)
         ]
+
+    def _note_streams(self) -> None:
+        """Unless the dialect has exempted them. A library has timeouts of its own where the settings state none."""
+        streams = self.peek("streams")
+        instead = "Treats a stream like a call, so a timeout can end it."
+        if streams is None and self.traits.operation == "method":
+            description = "Streams: not known without a .proto"
+            self.losses.append(Loss(f"{self.pointer}.streams", description, instead, Severity.HINT))
+        elif "streams" not in self.handled and (streams or self.traits.operation == "frame"):
+            description = f"No deadline: {format_paths(streams or ['the open connection'])}"
+            self.assume("streams", f"{instead} Keep streams out of it.", description)
+
+    def _note_graphql(self) -> None:
+        instead = "Can't tell queries from mutations"
+        if self.peek("graphql") is not None:
+            instead += ": each POST is a write with the contract's settings. Errors in a 200 don't count."
+            self.lose("graphql", instead, designed="Retry queries, never mutations")
+        elif self.traits.operation == "graphql":
+            self.lose("protocol", f"{instead}, and treats them alike.", Severity.HINT)
 
     def _iter_operation_losses(self, library: str) -> Iterator[Loss]:
         """Yield the losses of each operation's own settings that the contract doesn't have as well."""
@@ -409,6 +435,11 @@ def _normalize_ip(host: str) -> str | None:
         return str(ip_address(host))
     except ValueError:
         return None
+
+
+def format_paths(paths: list[str]) -> str:
+    named = ", ".join(paths[:MAX_NAMED_PATHS])
+    return f"{named} and {len(paths) - MAX_NAMED_PATHS} more" if len(paths) > MAX_NAMED_PATHS else named
 
 
 def _describe_setting(name: str, value: Any) -> str:

@@ -8,10 +8,10 @@ import yaml
 
 from registry.design.record import durations
 from registry.design.record.findings import Severity
+from registry.design.record.protocols import list_protocols
 
 from .base import (
     CA_BUNDLE,
-    HTTP_AND_GRPC,
     Address,
     Contract,
     Dialect,
@@ -24,6 +24,7 @@ from .codes import list_envoy_reasons
 from .operations import PARAMETERS, is_plain, use_common_connections
 from .parts import note_envoy_buffer, take_concurrent_budget
 from .routes import ODD_SPELLING, Route, list_routes
+from .streams import exempt_streams
 from .units import format_interval, format_seconds
 from .waits import fit_curve, take_jitter
 
@@ -31,7 +32,7 @@ TYPES = "type.googleapis.com/envoy"
 CLUSTER = f"{TYPES}.config.cluster.v3.Cluster"
 ROUTES = f"{TYPES}.config.route.v3.RouteConfiguration"
 URI_TEMPLATE = f"{TYPES}.extensions.path.match.uri_template.v3.UriTemplateMatchConfig"
-PROTOCOLS = (*HTTP_AND_GRPC, "websocket")
+PROTOCOLS = list_protocols(lambda traits: traits.is_routable)
 ROUTE_NAME = "registry"
 LISTENER_PORT = 15_001
 THRESHOLDS = ("max_connections", "max_pending_requests", "max_requests", "max_retries")
@@ -138,6 +139,7 @@ def _build_tls(provider: Address, authorities: str) -> dict[str, Any]:
 
 def build_virtual_host(contract: Contract, name: str, domains: list[str]) -> dict[str, Any]:
     """Return the virtual host that routes requests to a contract's provider."""
+    exempt_streams(contract)
     routes = []
     for route in list_routes(contract, _can_match, has_regex=_fits_regex):
         if route.operation:
@@ -285,7 +287,11 @@ def _note_open_time(contract: Contract, open_seconds: int, interval_seconds: int
 def _build_call_timeout(contract: Contract) -> dict[str, Any]:
     """Return the time limit of the whole call. By default, Envoy ends it after 15 s, or after 5 idle minutes."""
     deadline_ms = contract.take_deadline_ms(is_retried=contract.is_retried())
+    if contract.peek("is_stream"):
+        return {"timeout": "0s", "idle_timeout": "0s"}
     if contract.protocol == "websocket":
+        # Envoy runs no timer of a call on an upgraded connection.
+        contract.handled.add("streams")
         contract.note_difference("timeouts.total_ms", "Closes an idle connection after 5 minutes.")
         return {"timeout": format_seconds(deadline_ms or 0)}
     if not deadline_ms:

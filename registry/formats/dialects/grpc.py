@@ -18,6 +18,7 @@ from .repeats import (
     stop_retries,
     stop_unsafe_retries,
 )
+from .streams import exempt_streams
 from .units import format_seconds
 from .waits import fit_curve, take_jitter
 
@@ -34,10 +35,13 @@ def _render(contracts: list[Contract]) -> str:
 
 
 def _build_config(contract: Contract) -> dict[str, Any]:
+    exempt_streams(contract)
     operations = take_operations(contract, lambda path: bool(METHOD_PATH.fullmatch(path)))
     unmatched = [settings for settings in list_forbidden(contract) if not METHOD_PATH.fullmatch(settings["path"])]
     for operation in operations:
         stop_unsafe_retries(operation.contract)
+        if unmatched and operation.contract.peek("is_stream"):
+            stop_retries(operation.contract, describe_prohibition(contract))
     if contract.retries and (unmatched or read_repeats(contract).never):
         stop_retries(contract, describe_prohibition(contract))
     elif contract.retries:

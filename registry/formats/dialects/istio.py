@@ -31,6 +31,7 @@ from .parts import note_envoy_buffer, take_concurrent_budget
 from .repeats import describe_prohibition, list_forbidden, read_repeats
 from .routes import ODD_SPELLING, Route, list_routes
 from .shared_settings import Target, split_by_address
+from .streams import exempt_streams
 from .waits import Curve, take_jitter
 
 API = "networking.istio.io/v1"
@@ -47,6 +48,7 @@ def write(settings: Settings) -> Rendering:
     contracts, skipped = split_supported(settings, "Istio", HTTP_AND_GRPC)
     for contract in contracts:
         _complete_host(contract)
+        exempt_streams(contract)
     targets, shadowed = split_by_address(contracts, by_port=True)
     by_host = groupby(targets, key=lambda target: target[1].host)
     objects = [resource for host, group in by_host for resource in _build_objects(host, list(group))]

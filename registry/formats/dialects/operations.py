@@ -103,6 +103,7 @@ def describe_operations(contract: Contract) -> str:
 def _merge_settings(contract: Contract, operation: dict[str, Any]) -> dict[str, Any]:
     settings = {**contract.settings, "operations": None, "timeouts": operation.get("timeouts", {})}
     settings["retry"] = operation.get("retry", {})
+    settings["is_stream"] = operation.get("is_stream")
     if "idempotent" in operation:
         settings["idempotent"] = operation["idempotent"]
     if operation.get("idempotent") is False:

@@ -9,12 +9,11 @@ from typing import Any
 from registry.design.record.findings import Severity
 from registry.design.record.repeats import Call, is_repeated_by_files
 
-from .base import Contract
+from .base import Contract, format_paths
 
 READS = ("GET", "HEAD", "OPTIONS")
 IDEMPOTENT_METHODS = (*READS, "PUT", "DELETE")
 METHODS = (*IDEMPOTENT_METHODS, "POST", "PATCH")
-MAX_NAMED_PATHS = 5
 _PLAIN_HEADER = re.compile(r"[A-Za-z0-9_-]+")
 """Such a name can be written into every file as it is."""
 
@@ -198,9 +197,7 @@ def keeps_retries(contract: Contract) -> bool:
 
 def describe_prohibition(contract: Contract) -> str:
     if forbidden := list_forbidden(contract):
-        paths = ", ".join(operation["path"] for operation in forbidden[:MAX_NAMED_PATHS])
-        if len(forbidden) > MAX_NAMED_PATHS:
-            paths += f" and {len(forbidden) - MAX_NAMED_PATHS} more"
+        paths = format_paths([operation["path"] for operation in forbidden])
         return f"Must never be repeated: {paths}"
     if contract.shadowed:
         return f"Shares its address with {', '.join(other.name for other in contract.shadowed)}"
