@@ -136,7 +136,7 @@ def _is_twin(mine: Part, theirs: Part) -> bool:
     """Whether both sides have added the same item. Fillers share their name, so it proves nothing."""
     if isinstance(mine, Column) and mine.is_filler:
         return mine == theirs
-    return mine.item_key is not None and mine.item_key == theirs.item_key
+    return mine.full_key is not None and mine.full_key == theirs.full_key
 
 
 def merge(

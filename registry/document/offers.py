@@ -76,9 +76,9 @@ def insert(node: Node, content: Any) -> None:
         for name, plain in content.items():
             insert(node[name], plain)
     else:
-        rows_by_key = {row.stored.item_key: row for row in node if row.stored.item_key}
+        rows_by_key = {row.stored.full_key: row for row in node if row.stored.full_key}
         for fields in content:
-            row = rows_by_key.get(fields.get(node.spec.inner.KEY))
+            row = rows_by_key.get(node.spec.inner.model_construct(**fields).full_key)
             if row is None:
                 row = node.build_row()
                 node.set_rows([*node, row])

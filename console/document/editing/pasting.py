@@ -7,9 +7,11 @@ from dataclasses import dataclass, replace
 
 from console.document.editing.clipboard import PastedTable, parse_table
 from console.document.editing.columns import Column, normalize_label, parse_cell, parse_header
+from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
+from registry.design.record.contracts import ErrorRow
 from registry.document import table_layouts
 from registry.document.inputs import typed_values
 from registry.document.nodes import NEW_ROW, Node
@@ -113,8 +115,24 @@ def _choose_rows(start: Start, table: PastedTable) -> list[int]:
         unnamed = [index for index in unnamed if not items.children[index].is_stated]
     pasted_names = [_read_name(items, columns, key_index, cells) for cells in table.rows]
     free_indexes = itertools.chain(unnamed, itertools.count(len(items.children)))
-    indexes_by_name = {row[key].stored: index for index, row in enumerate(items)}
+    names = [row[key].stored for row in items]
+    if items.spec.inner is ErrorRow:
+        names, pasted_names = _add_error_codes(items, table, pasted_names)
+    indexes_by_name = {name: index for index, name in enumerate(names)}
     return [indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes) for name in pasted_names]
+
+
+def _add_error_codes(errors: Node, table: PastedTable, statuses: list[str]) -> tuple[list[str], list[str]]:
+    """Return the names of the present and of the pasted rows. Those that share their status go by their code too."""
+    assert table.header
+    fields = [column.spec and column.spec.name for column in table.header.columns]
+    pasted = []
+    for status, cells in zip(statuses, table.rows, strict=True):
+        pasted.append(ErrorRow.model_construct(status=status, code=dict(zip(fields, cells, strict=False)).get("code")))
+    present = [row.stored for row in errors]
+    shared = find_shared_keys(present, pasted)
+    names = [row.full_key if row.status in shared else row.status for row in (*present, *pasted)]
+    return names[: len(present)], names[len(present) :]
 
 
 def _read_name(items: Node, columns: Sequence[Column], key_index: int | None, cells: Sequence[str]) -> str:

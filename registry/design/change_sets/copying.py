@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..diff import Change, compare
-from ..diff.matching import match
+from ..diff.matching import find_shared_keys, match, match_full_keys
 from ..fields.specs import find_spec
 from ..record import DesignRecord, documents, labels, pointers
-from ..record.contracts import BaseUrl, Contract, Operation
+from ..record.contracts import BaseUrl, Contract, ErrorRow, Operation
 from ..record.findings import InvalidRecord
 from ..row_order import does_order_matter, merge_order
 from . import merging
@@ -179,6 +179,12 @@ def _translate(change: Change, before: DesignRecord, target: DesignRecord) -> st
             path += own_step
         elif source in rows:
             path += pointers.list_item_steps(rows)[rows.index(source)]
+        elif isinstance(source, ErrorRow) and source.status in find_shared_keys(
+            rows, _resolve_rows(before, source_path.removesuffix(step))
+        ):
+            if not (pairs := match_full_keys(rows, [source])):
+                raise Misfit(f"It has no error {source.full_key}.")
+            path += pointers.list_item_steps(rows)[pairs[0]]
         elif not step.startswith("[#") and (step in pointers.list_item_steps(rows) or source.KEY == "environment"):
             path += step
         else:

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
+from ..diff.matching import find_shared_keys
 from ..record.base import Part
 from ..record.events import Event
 from ..record.topics import Topic
@@ -141,10 +142,11 @@ def _agree_on_rows(tables: list[tuple[Part, ...]], names: tuple[str, ...]) -> li
     """A row that fewer than half of the tables have is taken for a consumer's own."""
     tables = [table for table in tables if table]
     rows_by_key: dict[str, list[Part]] = {}
+    shared_keys = find_shared_keys(*tables)
     for table in tables:
         for row in table:
-            if row.item_key:
-                rows_by_key.setdefault(row.item_key, []).append(row)
+            if key := row.full_key if row.item_key in shared_keys else row.item_key:
+                rows_by_key.setdefault(key, []).append(row)
     return [_agree(rows, names) for rows in rows_by_key.values() if 2 * len(rows) >= len(tables)]
 
 

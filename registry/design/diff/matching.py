@@ -8,7 +8,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 from ..record import pointers
 from ..record.base import Part
 from ..record.columns import Column
-from ..record.contracts import Operation
+from ..record.contracts import ErrorRow, Operation
 
 MIN_SIMILARITY = 0.7
 """The minimum share of equal values for items with different names to be matched."""
@@ -72,8 +72,10 @@ def _is_alike(old: Part, new: Part) -> bool:
 
 
 def _match_namesakes(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
-    """Match columns of one name, such as fillers, by their positions or else by their neighbours."""
+    """Match errors of one status by code, and columns of one name by their positions or else by their neighbours."""
     pairs: dict[int, int] = {}
+    if old and isinstance(old[0], ErrorRow):
+        return match_full_keys(old, new)
     if not old or not isinstance(old[0], Column):
         return pairs
     counts = Counter(part.item_key for part in old) | Counter(part.item_key for part in new)
@@ -85,6 +87,20 @@ def _match_namesakes(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]
                 pairs[index] = old_marks[mark]
                 origins.add(old_marks[mark])
     return pairs
+
+
+def match_full_keys(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
+    """Like `match`, but only for items whose full keys are equal."""
+    origins = {part.full_key: index for index, part in reversed(list(enumerate(old))) if part.full_key}
+    return {index: origins.pop(part.full_key) for index, part in enumerate(new) if part.full_key in origins}
+
+
+def find_shared_keys(*lists: Sequence[Part]) -> set[str | None]:
+    """Return the keys that several items of one list have, such as a status with several error codes."""
+    shared: set[str | None] = set()
+    for parts in lists:
+        shared.update(key for key, count in Counter(part.item_key for part in parts).items() if count > 1)
+    return shared
 
 
 def _index_landmarks(columns: Sequence[Part], names: set[str]) -> list[dict[Trait, int]]:

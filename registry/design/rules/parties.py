@@ -61,7 +61,7 @@ def _may_repeat(part: Part) -> bool:
 
 
 def _find_duplicate_keys(parts: tuple[Part, ...]) -> Iterator[str]:
-    keys = Counter(part.item_key for part in parts if not _may_repeat(part))
+    keys = Counter(part.full_key for part in parts if not _may_repeat(part))
     yield from (key for key, count in keys.items() if key is not None and count > 1)
 
 

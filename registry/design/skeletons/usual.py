@@ -142,7 +142,8 @@ def _offer_errors(block: RecordNode, slug: str) -> Offer:
     usual_errors = _select_entries(block, slug)
     rows = []
     for row in open_rows:
-        rows.append({"status": row.status, "action": _choose_action(row, block.contract.stored, usual_errors.content)})
+        key = row.model_dump(include={"status", "code"}, exclude_none=True)
+        rows.append(key | {"action": _choose_action(row, block.contract.stored, usual_errors.content)})
     return Offer(rows)
 
 

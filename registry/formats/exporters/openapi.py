@@ -7,7 +7,7 @@ from typing import Any
 
 from registry.design.definitions.paths import PARAMETER
 from registry.design.record import DesignRecord, labels
-from registry.design.record.contracts import Authentication, Contract, Operation
+from registry.design.record.contracts import Authentication, Contract, ErrorRow, Operation
 from registry.design.record.derived_values import list_named_operations
 
 from .base import CannotExport, to_identifier
@@ -169,10 +169,14 @@ def _iter_parameters(contract: Contract, operation: Operation) -> Iterator[dict[
         yield {"name": contract.idempotency_header, "in": "header", "schema": {}}
 
 
+def _describe_error(row: ErrorRow) -> str:
+    return ". ".join(filter(None, (row.code, row.action and labels.format_choice(row.action), row.notes)))
+
+
 def _build_error_responses(contract: Contract) -> dict[str, Any]:
     """Return the error table as responses. OpenAPI only has ranges of a hundred, so others are listed."""
     responses: dict[str, Any] = {}
-    for row in contract.errors:
+    for row in contract.applied_errors:
         covered = [status for status in range(100, 600) if row.covers(status)]
         hundreds = [first for first in range(100, 600, 100) if row.covers(first) and row.covers(first + 99)]
         single = [
@@ -180,7 +184,7 @@ def _build_error_responses(contract: Contract) -> dict[str, Any]:
             for status in covered
             if status // 100 * 100 not in hundreds and contract.find_error_row(status) is row
         ]
-        parts = filter(None, (row.code, row.action and labels.format_choice(row.action), row.notes))
-        response = {"description": ". ".join(parts)}
+        texts = [_describe_error(other) for other in contract.errors if other.status == row.status]
+        response = {"description": "\n\n".join(texts)}
         responses |= dict.fromkeys([*(f"{first // 100}XX" for first in hundreds), *map(str, single)], response)
     return responses

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from registry.design.diff.matching import find_shared_keys, match_full_keys
 from registry.design.merge import Conflict, Side
 from registry.design.record import documents, labels, pointers
 from registry.design.record.base import Part
@@ -68,8 +69,9 @@ class _Merger:
         merged = list(current)
         steps = pointers.list_item_steps(current)
         indexes = {part.item_key: index for index, part in reversed(list(enumerate(current))) if part.item_key}
-        for part in incoming:
-            position = indexes.pop(part.item_key, None) if part.item_key else None
+        shared_keys, origins = find_shared_keys(current, incoming), match_full_keys(current, incoming)
+        for index, part in enumerate(incoming):
+            position = origins.get(index) if part.item_key in shared_keys else indexes.get(part.item_key or "")
             if position is not None:
                 merged[position] = self.merge_part(
                     merged[position], part, pointer + steps[position], f"{label} › {part.item_key}"

@@ -1,6 +1,7 @@
 """Carries the changes between two states of an API description over to a record that people have edited since."""
 
 import re
+from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -153,7 +154,9 @@ def _merge_items(
     current: list[Values], old: list[Values], new: list[Values], path: tuple[str, ...], update: UpdateResult
 ) -> list[Values]:
     """Merge lists. An item that someone removed from the record stays removed."""
-    versions = [_index_by_key(side) for side in (current, old, new)]
+    counts = Counter(entry.get("status") for entry in current if path[-1] == "errors")
+    shared_statuses = {status for status, count in counts.items() if status and count > 1}
+    versions = [_index_by_key(side, shared_statuses) for side in (current, old, new)]
     merged = []
     for key in versions[0] | versions[2]:
         edited, before, after = (version.get(key) for version in versions)
@@ -161,11 +164,13 @@ def _merge_items(
     return [entry for entry in merged if entry is not None]
 
 
-def _index_by_key(items: list[Values]) -> dict[str, Values]:
+def _index_by_key(items: list[Values], shared_statuses: set[str]) -> dict[str, Values]:
     """Identify operations by method and path, because people give them names of their own."""
     by_key: dict[str, Values] = {}
     for entry in items:
         key = get_call_key(entry) or _get_name(entry)
+        if key in shared_statuses:
+            key += f" {entry.get('code', '')}"
         while key in by_key:
             key += "+"
         by_key[key] = entry
