@@ -21,6 +21,17 @@ document.addEventListener("change", ({ target }) => {
   else all.checked = boxes.every((box) => box.checked);
 });
 
+// A long list of operations can be narrowed down. Hidden boxes keep their ticks.
+for (const search of document.querySelectorAll("[data-finds-ticks]")) {
+  search.hidden = false;
+  search.addEventListener("input", () => {
+    const wanted = search.value.trim().toLowerCase();
+    for (const label of search.closest("fieldset").querySelectorAll("label")) {
+      label.hidden = !label.textContent.toLowerCase().includes(wanted);
+    }
+  });
+}
+
 // The name that the server gives a new integration is shown until the user types another.
 const newForm = document.getElementById("begin");
 const namePlaceholder = newForm?.elements.name.placeholder;

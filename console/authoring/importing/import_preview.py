@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from console.authoring.importing import dropped_items, event_answers, matching, repeated_imports
+from console.authoring.importing import dropped_items, event_answers, graphql_ticks, matching, repeated_imports
 from console.authoring.importing.answers import Answers
 from registry.design import diff
 from registry.design.merge import Conflict
@@ -125,6 +125,9 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     before = draft.record if draft else None
     effective = answers or Answers(format=upload.format)
     parsed = _read(upload, effective, before)
+    if draft and answers is None and parsed.format == "graphql":
+        effective = replace(effective, only=graphql_ticks.recall_ticks(draft, parsed))
+        parsed = _read(upload, effective, before) if effective.only else parsed
     guessed = importers.guess_sides(parsed)
     document = parsed.document
     if guessed is not None:
@@ -168,7 +171,10 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         )
     if ticked and not (before and before.overview.type):
         document = _add_implied_type(document)
-    merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
+    kept = before
+    if before and (unticked := graphql_ticks.list_unticked(before, parsed, effective.contract, effective.only)):
+        kept = dropped_items.remove_items(before, unticked)
+    merged = importers.merge(documents.dump(kept) if kept else {}, document, take=effective.take)
     if before and parsed.descriptions:
         merged = replace(merged, document=protect_merged(merged.document, document))
     record = documents.parse(merged.document)

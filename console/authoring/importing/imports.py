@@ -16,7 +16,7 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
-from console.authoring.importing import import_preview, live_settings, summaries
+from console.authoring.importing import graphql_ticks, import_preview, live_settings, summaries
 from console.authoring.importing.answers import CHOICES, Answers
 from console.authoring.importing.import_preview import Preview
 from console.authoring.importing.summaries import FileLines
@@ -351,6 +351,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "new_teams": new_teams,
         "may_add_teams": bool(new_teams) and permissions.may_manage_catalog(get_user(request)),
         "teams": Team.objects.values_list("slug", "name"),
+        "graphql_boxes": graphql_ticks.list_boxes(preview.parsed, preview.answers.only),
         "operations": sum(group.count for group in preview.parsed.groups),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)

@@ -329,15 +329,21 @@ def iter_operations(document: DocumentNode) -> Iterator[Operation]:
             )
 
 
+def list_queried_words(document: DocumentNode) -> set[str]:
+    """Return the words of the written-out operations and fragments. The root fields that they use are among them."""
+    texts = [print_ast(node) for node in document.definitions if isinstance(node, ast.ExecutableDefinitionNode)]
+    return set(re.findall(r"\w+", " ".join(texts)))
+
+
 def iter_root_fields(document: DocumentNode) -> Iterator[tuple[str, ast.FieldDefinitionNode]]:
     """Yield the fields of the query, mutation and subscription types, each with the kind of operation."""
-    kinds = {name: kind for kind, name in _get_root_names(document).items()}
+    kinds = {name: kind for kind, name in get_root_names(document).items()}
     for node in document.definitions:
         if isinstance(node, _Object) and node.name.value in kinds:
             yield from ((kinds[node.name.value], field) for field in node.fields or ())
 
 
-def _get_root_names(document: DocumentNode) -> dict[str, str]:
+def get_root_names(document: DocumentNode) -> dict[str, str]:
     for node in document.definitions:
         if isinstance(node, ast.SchemaDefinitionNode):
             return {root.operation.value: root.type.name.value for root in node.operation_types}
@@ -346,7 +352,7 @@ def _get_root_names(document: DocumentNode) -> dict[str, str]:
 
 def iter_types(document: DocumentNode) -> Iterator[Type]:
     """Yield the types of a schema in order, without the root types."""
-    roots = set(_get_root_names(document).values())
+    roots = set(get_root_names(document).values())
     for node in document.definitions:
         if isinstance(node, ast.TypeDefinitionNode) and node.name.value not in roots:
             yield Type(_get_kind(node), node.name.value, _build_fields(node), _list_values(node), _get_doc(node))

@@ -38,7 +38,9 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
     kinds = dict(_classify_files(folder))
     paths = [_find_requested_file(folder, options.main)] if options.main else _select_main_files(folder, kinds)
     results = _read_each(folder, paths, options)
-    groups = sum((imported.groups for _, imported in results), ())
+    # The preview offers the operations of GraphQL or other groups, never both.
+    is_graphql = results[0][1].format == "graphql"
+    groups = sum((imported.groups for _, imported in results if (imported.format == "graphql") == is_graphql), ())
     names = list_service_names(options.only)
     if chosen := [main for main, imported in results if _has_service(imported, names)]:
         results = [(main, imported) for main, imported in results if main in chosen or imported.format != "proto"]
@@ -48,7 +50,9 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
     used = {path for main, _ in results for path in (main.path, *main.used, *main.attached)}
     unused = [_build_unused_note(folder, path, kinds, options) for path in sorted(folder.files) if path not in used]
     choices = tuple(sorted(kinds, key=lambda path: (kinds[path], path))[:MAX_MAIN_FILES])
-    return replace(_add_notes(combined, unused), main_files=choices, groups=groups[:MAX_GROUPS])
+    if not is_graphql:
+        groups = groups[:MAX_GROUPS]
+    return replace(_add_notes(combined, unused), main_files=choices, groups=groups)
 
 
 def _has_service(imported: ImportResult, names: set[str]) -> bool:

@@ -6,12 +6,15 @@ from dataclasses import replace
 from registry.design import diff
 from registry.design.compatibility import Effect, to_key
 from registry.design.compatibility.effects import merge
+from registry.design.definitions import graphql
+from registry.design.definitions.graphql_operations import complete_operation
 from registry.design.diff import Verdict
 from registry.design.diff.breaking import apply_modes, format_operation
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import updates
+from registry.formats.importers.descriptions.graphql import list_ticks
 from registry.models import Compatibility, Description, Organisation, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 
@@ -105,6 +108,7 @@ def _compare_incoming(revision: Revision, incoming: Iterable[importers.Descripti
         if previous is not None:
             comparison = comparisons.compare(previous, description)
             unsaved = Description(name=description.name, document=description.document, comparison=comparison)
+            unsaved.options = {"only": description.options.only}
             changes.append((description.name, previous, unsaved))
     return changes
 
@@ -130,6 +134,9 @@ def _judge(
         elif previous and current and (comparison := comparisons.load(previous, current)):
             described[name] = comparison.effects
             unused = _list_unused_keys(before, previous, comparison.unselected)
+            if list_ticks(current.options.get("only", ())) and _list_graphql_keys(before):
+                unused |= _list_graphql_keys(documents.parse_stored(previous.document))
+                unused -= _list_graphql_keys(before) | _list_queried_keys(before)
             used, others = _split_by_use(apply_modes(comparison.effects, after), unused)
             own_effects += used
             unused_effects += others
@@ -139,6 +146,8 @@ def _judge(
     edits = None if expected is before else _list_edits(before, expected, after)
     verdict = diff.judge_records(expected, after, changes=edits, compares_base_urls=compares_base_urls)
     verdict.effects = merge([*own_effects, *verdict.effects])
+    if verdict.effects and (used_keys := _list_graphql_keys(before) & _list_graphql_keys(after)):
+        verdict.effects = _put_used_first(verdict.effects, used_keys)
     verdict.described_effects = described
     verdict.unused_effects = unused_effects
     return verdict
@@ -186,6 +195,28 @@ def _list_unused_keys(record: DesignRecord, description: Description, unselected
 def _list_keys(record: DesignRecord) -> set[str]:
     operations = [operation for contract in record.contracts for operation in contract.operations]
     return {to_key(format_operation(operation)) for operation in operations if operation.path or operation.webhook}
+
+
+def _list_graphql_keys(record: DesignRecord) -> set[str]:
+    keys = set()
+    for contract in record.contracts:
+        for operation in contract.operations if contract.protocol == "graphql" else ():
+            keys.add(to_key(complete_operation(contract, operation).operation_id or operation.name or ""))
+    return keys
+
+
+def _list_queried_keys(record: DesignRecord) -> set[str]:
+    keys: set[str] = set()
+    for contract in record.contracts:
+        if contract.definition.graphql and (document := graphql.read(contract.definition.graphql).document):
+            keys.update(map(to_key, graphql.list_queried_words(document)))
+    return keys
+
+
+def _put_used_first(effects: list[Effect], used_keys: set[str]) -> list[Effect]:
+    distinct_reaches = {effect.reaches for effect in effects}
+    unused = {reaches for reaches in distinct_reaches if reaches and used_keys.isdisjoint(map(to_key, reaches))}
+    return sorted(effects, key=lambda effect: effect.reaches in unused)
 
 
 def _apply_description(record: DesignRecord, old: Description, new: Description) -> tuple[DesignRecord, list[Effect]]:

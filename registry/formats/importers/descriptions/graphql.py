@@ -2,21 +2,23 @@
 
 import itertools
 import re
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from graphql.language import DocumentNode, TypeDefinitionNode, print_ast
 
 from registry.design.compatibility.graphql import GraphqlApi
 from registry.design.definitions import graphql
+from registry.design.definitions.graphql_operations import name_operations
 from registry.design.definitions.syntax_problems import ParseError
 from registry.design.record.base import MAX_LIST_LENGTH
 
-from ..base import DescribedApi, Importer, ImportOptions, ImportResult, Path
-from ..coercion import make_unique, to_kebab_case, to_line
+from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path
+from ..coercion import to_line
 from ..reading.files import refuse
 from ..reference.graphql import iter_entries
 from ..report import ImportReport
+from .graphql_excerpts import list_type_names, write_used_part
 
 EXTENSIONS = (".graphql", ".graphqls", ".gql")
 MAX_OPERATIONS = 10_000
@@ -37,20 +39,32 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     offered = list(itertools.islice(graphql.iter_operations(document), MAX_OPERATIONS + 1))
     if len(offered) > MAX_OPERATIONS:
         refuse(f"has more than {MAX_OPERATIONS:,} operations", "Keep the types this integration uses.")
-    selected = [operation for operation in offered if not options.only or operation.name.startswith(options.only)]
-    operations = list(_read_operations(selected[:MAX_LIST_LENGTH], report, pointer))
+    ticks = list_ticks(options.only)
+    named = _select(offered, options.only)
+    selected = list(named.values())
+    operations = list(itertools.islice(_read_operations(named, report, pointer), MAX_LIST_LENGTH))
+    titles = dict.fromkeys(map(_format_title, offered))
+    for title in sorted(ticks - titles.keys()):
+        report.note_left_out((1, "file"), f"The file has no {title[:100]}.", pointer)
     if rest := selected[MAX_LIST_LENGTH:]:
         note = f"{len(rest):,} more operations are left out: select them by the beginning of their names."
         report.note_left_out((rest[0].at.line, rest[0].kind, rest[0].name), note, pointer)
     source = text.strip()
-    if graphql.read(source).document is None:
-        names = {(operation.kind, operation.name) for operation in selected[:MAX_LIST_LENGTH]}
+    names = {(operation.kind, operation.name) for operation in selected[:MAX_LIST_LENGTH]}
+    is_cut = ticks and 0 < len(selected) < len(offered) and not graphql.list_queried_words(document)
+    if is_cut and graphql.read(used_part := write_used_part(document, names)).document:
+        source = used_part
+        note = "The record gets the selected operations and their types. The whole schema is compared."
+        report.note_taken((1, "file"), f"{pointer}.definition.graphql", note)
+    elif graphql.read(source).document is None:
         source = _write_excerpt(document, names)
         note = "The schema is too long for a record, which only gets its operations. The whole schema is compared."
         report.note_left_out((1, "file"), note, f"{pointer}.definition.graphql")
     else:
         report.note_taken((1, "file"), f"{pointer}.definition.graphql", "The whole source is kept as it is.")
     unselected = frozenset(operation.name for operation in offered) - {operation.name for operation in selected}
+    if ticks:
+        unselected -= graphql.list_queried_words(document)
     _report_unknown_types(document, report)
     if not operations:
         report.note_left_out(
@@ -62,12 +76,34 @@ def read(text: str, options: ImportOptions) -> ImportResult:
         "definition": {"graphql": source},
         "operations": operations,
     }
-    return report.finish(
+    imported = report.finish(
         "graphql",
         {"overview": {"type": "synchronous"}, "contracts": [contract]},
         reference=lambda: iter_entries(document),
         build_api=lambda: DescribedApi(GraphqlApi(document), unselected),
     )
+    return replace(imported, groups=tuple(Group(title, 1) for title in titles))
+
+
+def list_ticks(only: Iterable[str]) -> set[str]:
+    """Return the selectors that name one operation, such as "query search". The others are beginnings of names."""
+    return {selector for selector in only if selector.startswith(("query ", "mutation ", "subscription "))}
+
+
+def _format_title(operation: graphql.Operation) -> str:
+    return f"{operation.kind} {operation.real_name or operation.name}"
+
+
+def _select(offered: list[graphql.Operation], only: tuple[str, ...]) -> dict[str, graphql.Operation]:
+    """A ticked operation's name in the record doesn't depend on which others are ticked."""
+    ticks = list_ticks(only)
+    if not ticks:
+        return name_operations(operation for operation in offered if not only or operation.name.startswith(only))
+    return {
+        name: operation
+        for name, operation in name_operations(offered).items()
+        if _format_title(operation) in ticks or operation.name.startswith(only)
+    }
 
 
 def _write_excerpt(document: DocumentNode, selected: set[tuple[str, str]]) -> str:
@@ -79,7 +115,7 @@ def _write_excerpt(document: DocumentNode, selected: set[tuple[str, str]]) -> st
             arguments = ", ".join(f"{value.name.value}: {print_ast(value.type)}" for value in field.arguments or ())
             signature = f"{field.name.value}({arguments})" if arguments else field.name.value
             lines_by_root.setdefault(graphql.ROOTS[kind], []).append(f"  {signature}: {print_ast(field.type)}\n")
-            type_names.update(_list_type_names(field))
+            type_names.update(list_type_names(field))
     roots = [f"type {root} {{\n{''.join(lines)}}}" for root, lines in lines_by_root.items()]
     scalars = [f"scalar {name}" for name in sorted(type_names - graphql.BUILT_IN - lines_by_root.keys())]
     return "\n\n".join([EXCERPT_COMMENT, *roots, "\n".join(scalars)]).strip()
@@ -126,16 +162,19 @@ def _build_report(files: dict[str, str]) -> ImportReport:
 
 
 def _read_operations(
-    operations: list[graphql.Operation], report: ImportReport, pointer: str
+    operations: dict[str, graphql.Operation], report: ImportReport, pointer: str
 ) -> Iterator[dict[str, str | None]]:
-    used_names: set[str] = set()
-    for operation in operations:
-        name = make_unique(to_kebab_case(operation.name) or operation.kind, used_names)
+    for name, operation in operations.items():
         signature = to_line(f"{operation.kind} {graphql.format_signature(operation)}") or operation.kind
         report.note_taken(
             (operation.at.line, operation.kind, operation.name), f"{pointer}.operations[{name}]", signature
         )
-        yield {"name": name, "summary": to_line(operation.doc) or signature}
+        yield {
+            "name": name,
+            "graphql_type": operation.kind,
+            "operation_id": operation.real_name,
+            "summary": to_line(operation.doc) or signature,
+        }
 
 
 def _report_unknown_types(document: DocumentNode, report: ImportReport) -> None:
@@ -143,14 +182,10 @@ def _report_unknown_types(document: DocumentNode, report: ImportReport) -> None:
     declared |= graphql.BUILT_IN | graphql.APPSYNC_SCALARS
     for node in document.definitions:
         for field in getattr(node, "fields", None) or ():
-            for name in _list_type_names(field):
+            for name in list_type_names(field):
                 if name not in declared:
                     path = (field.loc.start_token.line if field.loc else 1, field.name.value)
                     report.note_left_out(path, f"The type {name[:100]} is not declared in this file.")
-
-
-def _list_type_names(field: Any) -> list[str]:
-    return [graphql.get_type_name(holder.type) for holder in (field, *(getattr(field, "arguments", None) or ()))]
 
 
 def _accepts(filename: str, head: str) -> bool:
