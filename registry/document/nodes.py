@@ -12,6 +12,7 @@ from registry.document.pickers import Names
 
 NEW_ROW = "~new"
 """Stands for the identity of a table's empty last row, until something is typed into it."""
+_NOT_TYPED = ("attachments.*.sha256", "contracts.*.idempotent_by_nature", "contracts.*.retries_only_queries")
 
 
 class Node(AnsweredNode):
@@ -33,8 +34,8 @@ class Node(AnsweredNode):
 
     @property
     def is_typed(self) -> bool:
-        """An attachment's hash follows from its file, and "by its nature" is chosen under *Safe to repeat*."""
-        return self.is_value and self.pattern not in ("attachments.*.sha256", "contracts.*.idempotent_by_nature")
+        """An attachment's hash follows from its file, and two values are chosen under *Safe to repeat*."""
+        return self.is_value and self.pattern not in _NOT_TYPED
 
     @property
     def is_stated(self) -> bool:
@@ -85,7 +86,10 @@ class Node(AnsweredNode):
             return find_name(self.pattern) or self.spec.heading
         if self.pattern == "answers.*" and self.stored.about:
             return f"{self.name_pointer(self.stored.about)} ({self.stored.text})"
-        return f"{self.spec.label} {self.stored.item_key or self.index + 1}"
+        key = self.stored.item_key
+        if key != self.stored.full_key and self.parent and sum(row.stored.item_key == key for row in self.parent) > 1:
+            key = self.stored.full_key
+        return f"{self.spec.label} {key or self.index + 1}"
 
     @property
     def short_title(self) -> str:

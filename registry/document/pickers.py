@@ -8,6 +8,7 @@ from typing import TypeVar
 from django.db.models import Value
 
 from registry.design.custom_values import Definition
+from registry.design.definitions.graphql_operations import list_graphql_operations
 from registry.design.record import DesignRecord
 from registry.design.record.overview import CustomValue
 from registry.design.record.system_names import collect_spellings
@@ -80,6 +81,12 @@ class Names:
         if kind == "operations":
             if node.contract is None:
                 return []
+            if node.contract.stored.protocol == "graphql":
+                known = list_graphql_operations(node.contract.stored)[:MAX_SUGGESTIONS]
+                # The line that adds settings understands real names. Their field holds the record's name.
+                return filter(
+                    None, (operation.graphql_title if node.block.prompt else operation.name for operation in known)
+                )
             return [operation.name for operation in node.contract.stored.operations if operation.name]
         if kind == "brokers":
             return Broker.objects.order_by("slug").values_list("slug", flat=True).distinct()[:MAX_SUGGESTIONS]

@@ -6,6 +6,7 @@ from registry.delivery.repeated_writes import has_retries
 from registry.design.writing.safe_to_repeat import (
     BY_NATURE,
     NO,
+    ONLY_QUERIES,
     USUAL_HEADER,
     WITH_HEADER,
     give_answer,
@@ -15,7 +16,13 @@ from registry.design.writing.safe_to_repeat import (
 from registry.document.nodes import Node
 from registry.document.pickers import SAFE_TO_REPEAT
 
-_FIELDS = ("idempotent", "idempotent_by_nature", "idempotency_header", "idempotency_key_lifetime")
+_FIELDS = (
+    "idempotent",
+    "idempotent_by_nature",
+    "retries_only_queries",
+    "idempotency_header",
+    "idempotency_key_lifetime",
+)
 
 
 def list_choices(control: Node) -> list[tuple[str, str]]:
@@ -25,6 +32,8 @@ def list_choices(control: Node) -> list[tuple[str, str]]:
     header = contract.idempotency_header or USUAL_HEADER
     is_call = contract.traits.is_call
     answers = [NO, BY_NATURE if is_call else "yes"]
+    if contract.protocol == "graphql":
+        answers.insert(0, ONLY_QUERIES)
     if is_call or (
         contract.protocol not in (None, "other")
         and control.parent["idempotency_header"].spec.applies_to(contract.protocol)
@@ -38,7 +47,9 @@ def is_reasoned_yes(node: Node, text: str) -> bool:
 
 
 def is_asked(contract: Node) -> bool:
-    return has_retries(contract.stored) and not (contract["idempotent"].is_stated or contract.stored.idempotency_header)
+    stored = contract.stored
+    is_answered = contract["idempotent"].is_stated or stored.idempotency_header or stored.reads_graphql
+    return has_retries(stored) and not is_answered
 
 
 def spread_answer(contract: Node) -> list[str]:
@@ -60,6 +71,9 @@ def spread_answer(contract: Node) -> list[str]:
     rows.set_rows([row for row in rows if row.stored.operation in remaining])
     for row in rows:
         row["idempotent"].stored = remaining[row.stored.operation].idempotent
+        row["path"].stored = remaining[row.stored.operation].path
+    if answer == ONLY_QUERIES:
+        return ["Operations no longer need a path or an answer of their own, so those were removed. You can undo this."]
     return ["No operation is marked as safe to repeat any more. You can undo this."]
 
 
@@ -67,9 +81,11 @@ def _find_new_answer(contract: Node) -> str | None:
     """Typing a header is an answer too, and deleting it withdraws that answer."""
     before, control, header = contract.stored, contract["idempotent"], contract["idempotency_header"].stored
     chosen = parse_answer(control.typed or "")
-    if chosen and chosen != read_answer(before):
+    if chosen and (chosen != read_answer(before) or control.stored is not before.idempotent):
         is_named_beside = chosen.startswith(WITH_HEADER) and header
         return f"{WITH_HEADER}{header}" if is_named_beside and header != before.idempotency_header else chosen
+    if before.reads_graphql and control.typed is not None and not chosen and control.stored is not False:
+        return "yes" if control.stored else ""
     if not control.stored and control.stored is not before.idempotent:
         return NO if control.stored is False else ""
     if header and not before.idempotency_header:

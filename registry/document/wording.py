@@ -2,10 +2,14 @@
 
 import re
 
+from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec
+from registry.design.quantities.plurals import join_words
+from registry.design.record.contracts import Contract
 from registry.design.record.repeats import is_safe_by_nature
+from registry.design.writing.safe_to_repeat import ONLY_QUERIES
 from registry.document.nodes import Node
-from registry.document.pickers import Names
+from registry.document.pickers import SAFE_TO_REPEAT, Names
 from registry.services.catalog_names import MODELS
 
 
@@ -13,12 +17,31 @@ def format_value(node: Node, names: Names) -> str:
     """Return a value as plain text with its unit, or "" if it isn't stated."""
     if node.stored and node.spec.name == "about":
         return node.name_pointer(node.stored)
+    if node.pattern == SAFE_TO_REPEAT and node.stored is False and node.parent and node.parent.stored.reads_graphql:
+        return ONLY_QUERIES.capitalize()
+    if node.spec.name == "graphql_type":
+        return node.stored or ""
     is_by_nature = node.spec.name == "idempotent_by_nature" and node.stored
     if is_by_nature and node.parent and is_safe_by_nature(node.parent.stored):
         return "by its nature"
     if node.stored and node.spec.suggestions in MODELS:
         return node.spec.format_value(node.stored, names.get_by_slug(node.spec.suggestions))
     return _format_unbroken(node.spec, node.stored)
+
+
+def explain_errors(contract: Contract) -> list[str]:
+    """Say which rows of the error table the SDKs don't follow."""
+    if not contract.traits.is_call:
+        return []
+    shared_statuses = find_shared_keys(contract.errors) - {None}
+    applied = [row for row in contract.applied_errors if row.status in shared_statuses]
+    sentences = []
+    if applied:
+        rows = join_words([f"{row.code or 'the one without a code'} for {row.status}" for row in applied])
+        sentences.append(f"Codes are for readers. For each status, services get the row that repeats least: {rows}.")
+    if any(row.covers(200) for row in contract.errors):
+        sentences.append("The SDKs never retry an answer with status 200. Your own code has to act on its errors.")
+    return sentences
 
 
 def format_waits(retry: Node) -> str:

@@ -48,7 +48,8 @@ document:
       protocol: graphql
       consumer: web-shop
       provider: catalogue-service
-      idempotent: true
+      idempotent: false
+      retries_only_queries: true
       expected_requests_per_minute: 3600
       authentication:
         type: bearer_jwt

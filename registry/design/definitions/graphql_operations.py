@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from ..record.contracts import Contract, Operation
+from ..record.policy import OperationPolicy
 from . import graphql
 from .syntax_problems import ParseError
 
@@ -45,6 +46,24 @@ def complete_operation(contract: Contract, operation: Operation) -> Operation:
         return operation
     graphql_type = operation.graphql_type or candidates[0].graphql_type
     return operation.model_copy(update={"graphql_type": graphql_type, "operation_id": candidates[0].operation_id})
+
+
+def list_source_types(contract: Contract, real_name: str | None) -> list[str]:
+    """A query and a mutation may have the same name."""
+    offered = _read_source(contract.definition.graphql or "").values()
+    return [str(operation.graphql_type) for operation in offered if operation.operation_id == real_name]
+
+
+def choose_only_queries(contract: Contract) -> Contract:
+    """Return the contract with "Retry queries, never mutations", and without the answers and paths that it replaces."""
+    policies = []
+    for own in contract.policy.operations:
+        cleared = own.model_copy(update={"path": None, "idempotent": False if own.idempotent is False else None})
+        if cleared == own or cleared != OperationPolicy(operation=own.operation):
+            policies.append(cleared)
+    policy = contract.policy.model_copy(update={"operations": tuple(policies)})
+    changes = dict.fromkeys(("idempotent_by_nature", "idempotency_header", "idempotency_key_lifetime"))
+    return contract.model_copy(update=changes | {"retries_only_queries": True, "idempotent": False, "policy": policy})
 
 
 def name_operations(operations: Iterable[graphql.Operation]) -> dict[str, graphql.Operation]:

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from ..definitions.graphql_operations import complete_operation
 from ..record.contracts import Authentication, Contract, ErrorRow, Operation
 from .consequence import (
     MAX_NAMED,
@@ -38,8 +39,9 @@ def assess_terms(old: Contract, new: Contract, name: str, path: str) -> Iterator
         yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
     yield from _assess_authentication(old.authentication, new.authentication, name, f"{path}.authentication")
     yield from _assess_base_urls(old, new, name, f"{path}.base_urls")
-    yield from _assess_operations(old.operations, new.operations, name, f"{path}.operations")
-    yield from _assess_error_actions(old.errors, new.errors, name, f"{path}.errors")
+    before, after = ([complete_operation(side, operation) for operation in side.operations] for side in (old, new))
+    yield from _assess_operations(before, after, name, f"{path}.operations")
+    yield from _assess_error_actions(old.applied_errors, new.applied_errors, name, f"{path}.errors")
 
 
 def _assess_authentication(old: Authentication, new: Authentication, name: str, path: str) -> Iterator[Consequence]:
@@ -74,7 +76,7 @@ def _assess_operations(
     changed = [
         (_format_call(old_call), _format_call(new_call), path + step)
         for old_call, new_call, step in matched
-        if _format_call(old_call) != _format_call(new_call)
+        if _is_called_differently(old_call, new_call)
     ]
     if len(changed) > MAX_NAMED:
         before, after, _ = changed[0]
@@ -85,7 +87,18 @@ def _assess_operations(
             yield Consequence(name, "called as", before, after, verdict="worse", path=operation_path)
 
 
+def _is_called_differently(old: Operation, new: Operation) -> bool:
+    """Stating a GraphQL operation's type and real name changes no call."""
+    if old.graphql_title and new.graphql_title and old.graphql_title != new.graphql_title:
+        return True
+    return _format_route(old) != _format_route(new)
+
+
 def _format_call(operation: Operation) -> str:
+    return _format_route(operation) if operation.path else operation.graphql_title or _format_route(operation)
+
+
+def _format_route(operation: Operation) -> str:
     return " ".join(filter(None, (operation.method, operation.path))) or operation.name or "an unnamed operation"
 
 

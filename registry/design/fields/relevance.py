@@ -5,7 +5,7 @@ import re
 from ..record.base import Part
 from ..record.contracts import Contract
 from ..record.monitoring import Monitoring
-from ..record.policy import EnvironmentPolicy, Policy, Retry
+from ..record.policy import EnvironmentPolicy, OperationPolicy, Policy, Retry
 from ..record.protocols import list_protocols
 from ..record.sla import ServiceLevels
 
@@ -17,11 +17,12 @@ APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "expected_requests_per_minute"): _ALL_BUT_FILES,
     (Contract, "address"): ("database", "other"),
     (Contract, "base_urls"): _WITH_URLS,
-    (Contract, "operations"): ("rest", "grpc"),
+    (Contract, "operations"): list_protocols(lambda traits: traits.operation in ("route", "method", "graphql")),
     (Contract, "errors"): _WITH_ERRORS,
     (Policy, "circuit_breaker"): _ALL_BUT_FILES,
     (EnvironmentPolicy, "circuit_breaker"): _ALL_BUT_FILES,
     (Policy, "operations"): _ALL_BUT_FILES,
+    (OperationPolicy, "path"): list_protocols(lambda traits: traits.operation != "graphql"),
     (Monitoring, "tracing"): _ALL_BUT_FILES,
     (ServiceLevels, "latency_p99_ms"): _ALL_BUT_FILES,
     (Retry, "retry_on_statuses"): _WITH_ERRORS,

@@ -10,7 +10,7 @@ from .texts import invisible_characters
 from .calls import keyless_writes, limits
 from .operating import monitoring, alert_routes, alert_thresholds
 from .texts import notes
-from .calls import operation_policies
+from .calls import operation_policies, graphql
 from . import parties, involved_systems
 from .texts import privacy
 from .calls import retry, timeouts

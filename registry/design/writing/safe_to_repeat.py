@@ -1,28 +1,32 @@
-"""The three answers to "Safe to repeat", each of which sets several values of a contract (ADR 59)."""
+"""The answers to "Safe to repeat", each of which sets several values of a contract (ADR 59)."""
 
 import re
 from typing import Any
 
+from ..definitions.graphql_operations import choose_only_queries
 from ..record import DesignRecord, documents, pointers
 from ..record.contracts import Contract
 from ..record.policy import OperationPolicy
 from ..record.repeats import is_safe_by_nature
 
 NO, BY_NATURE, WITH_HEADER = "no", "yes, by its nature", "yes, with the header "
+ONLY_QUERIES = "retry queries, never mutations"
 USUAL_HEADER = "Idempotency-Key"
 _POINTER = re.compile(r"(contracts\[[^\]]+\])\.idempotent")
 
 
 def parse_answer(text: str) -> str | None:
-    """Return one of the three answers in its own spelling, or None. The third ends in the header's name."""
+    """Return an answer in its own spelling, or None. One ends in the header's name."""
     text = " ".join(text.split())
     if header := re.fullmatch(rf"{WITH_HEADER}([\w.-]{{1,100}})", text, re.IGNORECASE | re.ASCII):
         return WITH_HEADER + header[1]
-    return text.lower() if text.lower() in (NO, BY_NATURE) else None
+    return text.lower() if text.lower() in (NO, BY_NATURE, ONLY_QUERIES) else None
 
 
 def read_answer(contract: Contract) -> str:
     """A plain "yes" comes from a file, the API or an earlier release. With it, the SDKs don't repeat a POST."""
+    if contract.reads_graphql:
+        return ONLY_QUERIES
     if not contract.idempotent:
         return NO if contract.idempotent is False else ""
     if contract.idempotency_header:
@@ -31,8 +35,11 @@ def read_answer(contract: Contract) -> str:
 
 
 def give_answer(contract: Contract, answer: str) -> Contract:
-    """Return the contract with one of the three answers, or with none for "". It takes back what a yes allowed."""
+    """Return the contract with an answer, or with none for "". It takes back what a yes allowed."""
+    if answer == ONLY_QUERIES:
+        return choose_only_queries(contract)
     changes: dict[str, Any] = {
+        "retries_only_queries": None,
         "idempotent": answer != NO if answer else None,
         "idempotent_by_nature": answer == BY_NATURE or None,
     }

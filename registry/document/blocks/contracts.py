@@ -24,9 +24,11 @@ class ContractList(ListBlock):
 
 
 class ContractBlock(Block):
+    question_template = "document/blocks/contract_repair.html"
+
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
         """Also redraw the retries after a change of idempotency, which decides how many attempts a write gets."""
-        if ".idempoten" in changed_id:
+        if ".idempoten" in changed_id or changed_id.endswith(".retries_only_queries"):
             return [node, node["policy"]["retry"], *node["policy"]["operations"]]
         return [node]
 

@@ -40,7 +40,7 @@ BLOCKS = {
     ),
     "contracts.*.definition.frames": FrameList("Frames", prompt="Type the name of a frame"),
     "contracts.*.definition.frames.*": FrameBlock("Frame", "frame", 0, folds_in_long_list=True),
-    "contracts.*.errors": ErrorsBlock("Error handling", "table", 4, asked_for="calls"),
+    "contracts.*.errors": ErrorsBlock("Error handling", "errors", 4, asked_for="calls"),
     "contracts.*.policy.retry": RetryBlock("Retries", "retry", asked_for="connections"),
     "contracts.*.policy.retry_budget": PolicyBlock("Retry budget", "retry_budget", asked_for="never"),
     "contracts.*.policy.circuit_breaker": BreakerBlock("Circuit breaker", "circuit_breaker"),

@@ -4,7 +4,7 @@ import re
 from typing import Any, get_args
 from urllib.parse import parse_qsl, urlsplit
 
-from registry.design.definitions import proto
+from registry.design.definitions import graphql_operations, proto
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import Contract, Method, Operation
@@ -16,18 +16,24 @@ from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
 from registry.document.pickers import Names
+from registry.formats.importers.coercion import make_unique
 from registry.formats.pasted import PastedItem, UnreadableText, curl
 
 _REQUEST_LINE = re.compile(rf"({'|'.join(get_args(Method))})\s+(\S+)(?:\s+HTTP/[\d.]+)?(?:\s+(.+))?$", re.IGNORECASE)
+_GRAPHQL_LINE = re.compile(r"(?:(query|mutation|subscription)\s+)?([a-z_]\w*)", re.IGNORECASE | re.ASCII)
 
 
 class OperationList(ListBlock):
     def write_prompt(self, node: Node) -> str:
         if node.contract and node.contract.stored.protocol == "grpc":
             return "Type a method, such as shop.Stock/Reserve"
+        if node.contract and node.contract.stored.protocol == "graphql":
+            return "Type an operation, such as query search"
         return self.prompt
 
     def read_item(self, items: Node, line: NewLine) -> PastedItem:
+        if line.contract.protocol == "graphql":
+            return _read_graphql_operation(line)
         if line.contract.protocol == "grpc":
             grpc_method = grpc.build_operation(line.text, line.taken_names)
             if grpc_method is None:
@@ -44,6 +50,8 @@ class OperationBlock(Block):
     buttons_template = "document/blocks/operation_buttons.html"
 
     def name_item(self, node: Node) -> str:
+        if title := find_graphql_names(node).graphql_title:
+            return title
         if node.stored.path:
             return f"{node.stored.method or ''} {node.stored.path}".strip()
         return super().name_item(node)
@@ -60,6 +68,8 @@ class OperationBlock(Block):
         """Redraw all operations after a header has changed, because each only lists the headers that aren't shared."""
         if node.parent and ".headers." in changed_id:
             return node.parent.children
+        if node.contract and node.contract.stored.protocol == "graphql":
+            return [node, *_list_graphql_settings(node.contract)]
         return [node]
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
@@ -67,6 +77,11 @@ class OperationBlock(Block):
 
 
 class DefinitionBlock(Block):
+    def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
+        if node.contract and changed_id.endswith(".graphql"):
+            return [node, *node.contract["operations"], *_list_graphql_settings(node.contract)]
+        return [node]
+
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         """The methods of a .proto are the contract's operations. One that the author has deleted stays deleted."""
         assert node.contract
@@ -88,6 +103,39 @@ class DefinitionBlock(Block):
                 rows.append(operations.build_row(operation))
         operations.set_rows(rows)
         return []
+
+
+def _list_graphql_settings(contract: Node) -> list[Node]:
+    """Return the blocks that depend on the types and real names of operations."""
+    return [contract, contract["policy"]["retry"], *contract["policy"]["operations"]]
+
+
+def find_graphql_names(node: Node) -> Operation:
+    """Return what is known of the GraphQL operation that a block describes, or has the settings of."""
+    if node.contract is None or node.contract.stored.protocol != "graphql":
+        return Operation()
+    contract = (node.contract.earlier_self if node.change == "removed" else node.contract).stored
+    if isinstance(node.stored, Operation):
+        return graphql_operations.complete_operation(contract, node.stored)
+    return graphql_operations.find_graphql_operation(contract, node.stored.operation) or Operation()
+
+
+def _read_graphql_operation(line: NewLine) -> PastedItem:
+    """The type may be left out if the definition has it."""
+    advice = "Type query, mutation or subscription, and then the name, such as query search."
+    typed = _GRAPHQL_LINE.fullmatch(line.text)
+    if typed is None:
+        raise UnreadableText(advice)
+    types = [typed[1].lower()] if typed[1] else graphql_operations.list_source_types(line.contract, typed[2])
+    if len(types) != 1:
+        raise UnreadableText(advice)
+    title = f"{types[0]} {typed[2]}"
+    names = {known.graphql_title: known.name for known in graphql_operations.list_graphql_operations(line.contract)}
+    if title in names and names[title] in line.taken_names:
+        raise UnreadableText(f"{title} is already listed.")
+    name = names.get(title) or graphql_operations.derive_name(typed[2]) or types[0]
+    name = make_unique(name, set(filter(None, line.taken_names)))
+    return PastedItem({"name": name, "graphql_type": types[0], "operation_id": typed[2]})
 
 
 def _read_request_line(operation: Node) -> list[str]:

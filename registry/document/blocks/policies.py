@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+from registry.design.definitions.graphql_operations import derive_name, list_graphql_operations
 from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.findings import Problem
@@ -11,6 +12,7 @@ from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
 from registry.design.writing.deriving import fits_strategy
 from registry.document import safety
 from registry.document.blocks.lists import ListBlock, NewLine
+from registry.document.blocks.operations import find_graphql_names
 from registry.document.inputs import statuses, typed_values
 from registry.document.nodes import Block, Node
 from registry.document.pickers import Names
@@ -33,7 +35,9 @@ class PolicyBlock(Block):
         """Also redraw the blocks that use other parts of the policy: the time lines, operations and environments."""
         assert node.contract
         policy = node.contract["policy"]
-        return [node, policy["retry"], policy["timeouts"], *policy["operations"], *policy["environments"]]
+        blocks = [node, policy["retry"], policy["timeouts"], *policy["operations"], *policy["environments"]]
+        # A GraphQL contract warns if its settings repeat mutations.
+        return [*blocks, node.contract] if node.contract.stored.protocol == "graphql" else blocks
 
     def list_fallbacks(self, node: Node) -> Mapping[str, object]:
         return {}
@@ -126,6 +130,9 @@ class TimeoutsBlock(PolicyBlock):
 
 
 class OperationSettingsBlock(PolicyBlock):
+    def name_item(self, node: Node) -> str:
+        return find_graphql_names(node).graphql_title or super().name_item(node)
+
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         safety.follow_answer(node)
         return []
@@ -134,6 +141,8 @@ class OperationSettingsBlock(PolicyBlock):
 class OperationSettingsList(ListBlock):
     def read_item(self, items: Node, line: NewLine) -> PastedItem:
         """People name an operation by its method and path too, and a gRPC method as its definition spells it."""
+        if line.contract.protocol == "graphql":
+            return super().read_item(items, replace(line, text=_find_graphql_name(line)))
         typed = line.text.casefold().strip("/")
         for operation in list_named_operations(line.contract):
             request_line = f"{operation.method} {operation.path}".casefold()
@@ -143,6 +152,13 @@ class OperationSettingsList(ListBlock):
             if operation.name and (typed == request_line or is_method):
                 return super().read_item(items, replace(line, text=operation.name))
         return super().read_item(items, line)
+
+
+def _find_graphql_name(line: NewLine) -> str:
+    for operation in list_graphql_operations(line.contract):
+        if operation.name and line.text in (operation.name, operation.operation_id, operation.graphql_title):
+            return operation.name
+    return derive_name(re.sub(r"^(query|mutation|subscription) +", "", line.text))
 
 
 class EnvironmentList(ListBlock):

@@ -20,7 +20,10 @@ MAX_WORDING_LENGTH = 1_000
 """An author vouches for these words, so the list quotes more of them."""
 _RISKS = (
     ("Where calls go", re.compile(r".*\.(base_urls|token_endpoint|definition\.location)")),
-    ("Safety and access", re.compile(r".*\.(authentication|idempoten|classification)|parties\.\*(?!\.contact)")),
+    (
+        "Safety and access",
+        re.compile(r".*\.(authentication|idempoten|retries_only|classification)|parties\.\*(?!\.contact)"),
+    ),
     ("Live settings", re.compile(r"contracts\.\*(\.(policy|errors|name|protocol|consumer|provider)|$)")),
     ("Live settings", re.compile(r"topics|ordering|deduplication")),
     ("Operations and events", re.compile(r"contracts|events")),

@@ -3,12 +3,13 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from registry.design.definitions.graphql_operations import find_graphql_operation, list_graphql_operations
 from registry.design.diff.matching import match
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms
-from registry.design.record.operation_policies import find_operation, list_ordinary_operations
+from registry.design.record.operation_policies import find_operation, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import OperationPolicy, Policy, Retry
 from registry.support.shortening import shorten
 
@@ -99,6 +100,10 @@ def draw(contract: Contract) -> Picture | None:
 def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
     """The calls without a policy of their own are one group, unless only some of their methods are repeated."""
     name = "Other operations" if contract.policy.operations else ""
+    if contract.reads_graphql and contract.policy.retry.max_retries:
+        return _group_graphql_calls(contract)
+    if name and contract.protocol == "graphql" and not contract.reads_graphql:
+        name = "Calls to other paths" if list_own_policies(contract) else ""
     operations = [Operation(method="POST")]
     if contract.protocol == "rest":
         operations = [operation for operation in list_ordinary_operations(contract) if operation.method] or ANY_CALLS
@@ -117,21 +122,41 @@ def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
     ]
 
 
+def _group_graphql_calls(contract: Contract) -> list[_Calls]:
+    prefix = "other " if contract.policy.operations else ""
+    groups = [_Calls(f"{prefix}queries".capitalize(), contract.policy, is_repeatable=True)]
+    if {operation.graphql_type for operation in list_graphql_operations(contract)} != {"query"}:
+        groups.append(_Calls(f"{prefix}mutations".capitalize(), contract.policy, is_repeatable=False))
+    return groups
+
+
 def _list_own_calls(contract: Contract) -> dict[str, _Calls]:
     """Return the calls of each operation with a policy. The retry budget applies to all of them."""
     calls = {}
     for overrides in contract.policy.operations:
         policy = contract.policy.for_operation(overrides)
         policy = policy.model_copy(update={"retry_budget": contract.policy.retry_budget})
-        call = repeats.build_call(contract, find_operation(contract, overrides) or Operation(), overrides)
-        name = overrides.operation or "?"
-        calls[name] = _Calls(name, policy, repeats.is_repeated(call))
+        operation = find_operation(contract, overrides) or Operation()
+        name = label = overrides.operation or "?"
+        if contract.reads_graphql:
+            operation = find_graphql_operation(contract, name) or Operation()
+            label = operation.graphql_title
+        elif contract.protocol == "graphql":
+            label = f"Every query and mutation sent to {operation.path}" if operation.path else ""
+        if label:
+            calls[name] = _Calls(label, policy, repeats.is_repeated(repeats.build_call(contract, operation, overrides)))
     return calls
 
 
 def draw_change(old: Contract, new: Contract, labels: tuple[str, str] = ("Before", "After")) -> Picture | None:
     """Return None if the worst case of the calls without a policy of their own stays the same."""
-    return _compare(new.name or "", (old, _group_ordinary_calls(old)), (new, _group_ordinary_calls(new)), labels)
+    return _compare(new.name or "", (old, _group_shared_calls(old)), (new, _group_shared_calls(new)), labels)
+
+
+def _group_shared_calls(contract: Contract) -> list[_Calls]:
+    """Unless GraphQL requests are read, the settings of one operation apply to all that share its path."""
+    is_unread = contract.protocol == "graphql" and not contract.reads_graphql
+    return [*(_list_own_calls(contract).values() if is_unread else ()), *_group_ordinary_calls(contract)]
 
 
 def _compare(
@@ -155,10 +180,13 @@ def draw_changes(old: DesignRecord | None, new: DesignRecord) -> list[Picture]:
     for new_index, old_index in sorted(match(old.contracts, new.contracts).items()):
         before, after = old.contracts[old_index], new.contracts[new_index]
         pictures.append(draw_change(before, after))
+        if after.protocol == "graphql" and not after.reads_graphql:
+            continue
         old_calls = _list_own_calls(_add_missing_policies(before, after))
         for name, calls in _list_own_calls(after).items():
             title = f"{after.name}, {name}"
-            pictures.append(_compare(title, (before, [old_calls[name]]), (after, [calls]), ("Before", "After")))
+            earlier = [old_calls[name]] if name in old_calls else _group_ordinary_calls(before)
+            pictures.append(_compare(title, (before, earlier), (after, [calls]), ("Before", "After")))
     return shorten(list(filter(None, pictures)), MAX_PICTURES, "pictures of calls")
 
 

@@ -35,13 +35,14 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
     """In a draft, a missing value is drawn as the name `blank`. `derived` is what applies while it is missing."""
     view, address = drawing.view, node.address
     classes = f"value is-{node.spec.kind}"
+    has_derived_waits = derived and node.spec.name == "delays_ms" and not node.is_stated
     if node.change and node.is_value:
         content = _draw_change(drawing, node)
         if (node.answer or derived) and node.stored in (None, ()):
             content += format_html(" <ins>{}</ins>", node.answer_text or derived)
     elif node.answer_text:
         classes, content = "value is-answer", escape(node.answer_text)
-    elif derived and not node.is_stated and node.parent and format_waits(node.parent.earlier_self) != derived:
+    elif has_derived_waits and node.parent and format_waits(node.parent.earlier_self) != derived:
         content = marking.mark_texts(format_waits(node.parent.earlier_self), derived)
     elif node.is_stated:
         content = _draw_content(drawing, node)

@@ -12,10 +12,12 @@ from registry.design.definitions import bodies
 from registry.design.record import message_retries
 from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
+from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.writing.new_items import METHODS_WITH_BODY
 from registry.document import alert_coverage, note_places, safety, wording
 from registry.document.blocks.listing import build_tree
+from registry.document.blocks.operations import find_graphql_names
 from registry.document.comparing.change_list import name_place
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
@@ -29,6 +31,9 @@ MAX_LISTED_URLS = 6
 register = template.Library()
 register.filter("pair_with", lambda headings, cells: zip(headings, cells, strict=True))
 register.filter("asks_for_safety", safety.is_asked)
+register.filter("repeats_mutations", repeats_mutations_by_accident)
+register.filter("explain_errors", wording.explain_errors)
+register.filter("as_graphql", find_graphql_names)
 register.filter("has_retries", repeated_writes.has_retries)
 register.filter("applied_waits", wording.format_applied_waits)
 register.filter("waits", wording.format_waits)

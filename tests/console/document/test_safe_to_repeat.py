@@ -66,7 +66,8 @@ def test_each_answer_is_stored_without_an_error_and_heads_the_review(
     contract = load_revision().record.contracts[0]
     assert (contract.idempotent, contract.idempotency_header) == stored
     assert find_question(client) is None
-    assert [finding.code for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
+    codes = [finding.code for finding in revisions.list_findings(load_revision()) if not finding.is_checklist]
+    assert codes == (["graphql-requests-unread"] if kind == "graphql" else [])
     url = f"/integrations/{SLUG}/submit/"
     client.post(url, form(client.get(url), "submit"))
     summary = parse(sign_in(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")

@@ -26,7 +26,7 @@ def check_keyless_writes(scope: Scope[Contract]) -> RuleResults:
     """
     contract = scope.part
     header = contract.idempotency_header
-    if not header:
+    if not header or contract.reads_graphql:
         return
     declared_names = set().union(*map(_list_header_names, contract.operations))
     if header.lower() not in declared_names and not any(map(KEY_HEADER.fullmatch, declared_names)):

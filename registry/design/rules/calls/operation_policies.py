@@ -1,5 +1,6 @@
 """Policies of single operations: whether calls can be matched to them."""
 
+from ...definitions.graphql_operations import find_graphql_operation
 from ...record.contracts import Contract, Operation
 from ...record.findings import Severity
 from ...record.operation_policies import (
@@ -12,6 +13,7 @@ from ...record.operation_policies import (
 )
 from ...record.policy import OperationPolicy
 from ..base import RuleResults, Scope, rule
+from .graphql import CHOOSE
 
 
 @rule("operation-policy-unmatched", Severity.ERROR, "A policy that applies to no call", on=OperationPolicy)
@@ -22,11 +24,19 @@ def check_unmatched(scope: Scope[OperationPolicy]) -> RuleResults:
     Bad: a policy for export-payment, but the operation is called export-payments. Good: the same name in both places.
 
     Use the name of an operation with a path. For a gRPC method, state its path, such as /shop.Stock/Reserve.
+    For GraphQL, choose “Retry queries, never mutations”: the SDKs then recognize an operation by its name.
     """
     overrides = scope.part
     operation = find_operation(scope.contract, overrides)
     if overrides.operation is None:
         yield "operation", "The policy names no operation.", "Name one of the contract's operations."
+    elif scope.contract.reads_graphql:
+        named = find_graphql_operation(scope.contract, overrides.operation)
+        if named is None or not named.graphql_title:
+            message = f"The contract has no query, mutation or subscription {overrides.operation}."
+            yield "operation", message, "Correct the name, or list the operation with its type and its real name."
+    elif operation is None and scope.contract.protocol == "graphql":
+        yield "operation", f"The SDKs can't tell {overrides.operation} from other operations.", CHOOSE
     elif operation is None:
         message = f"The contract has no operation {overrides.operation} with a path."
         yield "operation", message, "Correct the name, or state the path here."
@@ -44,7 +54,7 @@ def check_ambiguous(scope: Scope[OperationPolicy]) -> RuleResults:
     Give both the same policy, or different paths.
     """
     operation = find_operation(scope.contract, scope.part)
-    if operation is None:
+    if operation is None or scope.contract.reads_graphql:
         return
     ordinary = [(other, OperationPolicy()) for other in list_ordinary_operations(scope.contract) if other.path]
     for other, other_policy in (*list_own_policies(scope.contract), *ordinary):
@@ -54,7 +64,7 @@ def check_ambiguous(scope: Scope[OperationPolicy]) -> RuleResults:
                 "operation",
                 f"Clients can't tell {operation.name} from {other.name or 'another operation'}: both are {route}, "
                 "but their policies differ.",
-                "Give both the same policy, or different paths.",
+                CHOOSE if scope.contract.protocol == "graphql" else "Give both the same policy, or different paths.",
             )
             return
 
@@ -77,11 +87,14 @@ def check_base_path_repeated(scope: Scope[Contract]) -> RuleResults:
     Remove the beginning from the paths, or from the base URL.
     """
     contract = scope.part
+    if contract.reads_graphql:
+        return
     operations = [operation for operation, _ in list_own_policies(contract)] + list_ordinary_operations(contract)
     for operation in operations:
         for base_url in contract.base_urls:
             if base_path := find_repeated_base_path(operation, base_url.url or "")[:100]:
                 path = normalize_path(operation)[:100]
                 message = f"A base URL ends in {base_path}, so {path} is called as {base_path}{path}."
-                yield "operations", message, f"Remove {base_path} from the paths, or from the base URL."
+                fix = f"Remove {base_path} from the paths, or from the base URL."
+                yield "operations", message, CHOOSE if contract.protocol == "graphql" else fix
                 return

@@ -171,7 +171,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     idempotent by its nature.
     """
     contract = scope.contract
-    if not may_repeat_completed_call(scope.part):
+    if contract.reads_graphql or not may_repeat_completed_call(scope.part):
         return
     count = _format_retry_count(scope.part)
     writes = _list_writes(contract)
@@ -291,18 +291,23 @@ def check_promised_retry(scope: Scope[Retry]) -> RuleResults:
 
     Bad: 500 retry with back-off in the error table, retry list 502, 503. Good: retry list 500, 502, 503.
 
-    Add the status to the list, or change the action.
+    Add the status to the list, or change the action. An answer with status 200 is never retried.
     """
     retry = scope.part
     if retry.max_retries is None:
         return
-    for row in scope.contract.errors:
+    for row in scope.contract.applied_errors:
         if row.action not in ASK_FOR_RETRY or row.status is None or not row.status[0].isdigit():
             continue
-        if retry.max_retries == 0:
+        is_listed = any(map(row.covers, retry.retry_on_statuses))
+        if not is_listed and not any(map(row.covers, range(400, 600))):
+            message = f"The error table retries {row.status}, but the SDKs only retry error statuses."
+            path = "retry_on_statuses" if retry.max_retries else "max_retries"
+            yield path, message, "Change the action, unless your own code makes this retry."
+        elif retry.max_retries == 0:
             message = f"The error table retries {row.status}, but max retries is 0."
             yield "max_retries", message, "Allow retries, or change the action."
-        elif not any(row.covers(status) for status in retry.retry_on_statuses):
+        elif not is_listed:
             message = f"The error table retries {row.status}, but the list does not contain it."
             fix = f"Add {row.status} to the list, or change its action in the error table."
             if row.status.isdigit():

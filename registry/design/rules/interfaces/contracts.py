@@ -327,7 +327,7 @@ def check_error_rows_overlap(scope: Scope[Contract]) -> RuleResults:
     Change the ranges so that they don't overlap, or add a row for the shared status.
     """
     exact = {row.status for row in scope.part.errors}
-    ranges = [row for row in scope.part.errors if row.status and re.fullmatch(r"\d.*\D.*", row.status)]
+    ranges = [row for row in scope.part.applied_errors if row.status and re.fullmatch(r"\d.*\D.*", row.status)]
     for status in range(100, 600) if len(ranges) > 1 else ():
         rows = [row for row in ranges if row.covers(status)]
         if str(status) not in exact and len({row.action for row in rows}) > 1:
@@ -457,9 +457,12 @@ def check_operation_twice(scope: Scope[Contract]) -> RuleResults:
     for operation in scope.part.operations:
         if operation.method and operation.path:
             paths_by_call[f"{operation.method} {re.sub(r'{[^{}]*}', '{}', operation.path)}"].append(operation.path)
+    fix = "Merge them, or correct a path."
+    if scope.part.protocol == "graphql":
+        fix = "Remove their methods and paths. A GraphQL operation has a type and a name."
     for call, paths in paths_by_call.items():
         if len(paths) > len(set(paths)):
-            yield "operations", f"{call[:120]} is described {len(paths)} times.", "Merge them, or correct a path."
+            yield "operations", f"{call[:120]} is described {len(paths)} times.", fix
         elif len(paths) > 1:
             message = f"{paths[-1][:120]} differs from another path only in the name of a parameter."
             yield "operations", message, "Clients can't tell them apart, so give them the same policy.", Severity.HINT

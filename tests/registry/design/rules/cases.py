@@ -1089,6 +1089,70 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.protocol": "graphql"},
+        [
+            (
+                "graphql-requests-unread",
+                "contracts[payments-api].idempotent",
+                "The SDKs treat all queries and mutations alike. "
+                "A mutation is only safe to retry if the provider obeys Idempotency-Key.",
+                "Choose “Retry queries, never mutations” under “Safe to repeat”.",
+            )
+        ],
+    ),
+    (
+        {
+            "contracts.0.protocol": "graphql",
+            "contracts.0.idempotent": False,
+            "contracts.0.idempotency_header": None,
+            "contracts.0.policy.operations": [{"operation": "search", "path": "/", "idempotent": True}],
+        },
+        [
+            (
+                "graphql-mutations-repeated",
+                "contracts[payments-api].idempotent",
+                "Mutations are retried too, so one can be carried out several times.",
+                "Choose “Retry queries, never mutations” under “Safe to repeat”.",
+            )
+        ],
+    ),
+    (
+        {"contracts.0.protocol": "graphql", "contracts.0.retries_only_queries": True},
+        [
+            (
+                "graphql-setting-ignored",
+                "contracts[payments-api].idempotent",
+                "Only an operation's type decides whether it is retried, whatever else is marked as safe.",
+                "Remove the other answers.",
+            )
+        ],
+    ),
+    (
+        {"contracts.0.retries_only_queries": True},
+        [
+            (
+                "graphql-setting-ignored",
+                "contracts[payments-api].retries_only_queries",
+                "It only applies to GraphQL.",
+                "Remove it.",
+            )
+        ],
+    ),
+    (
+        {
+            "contracts.0.definition": {"graphql": "type Mutation { pay: ID }"},
+            "contracts.0.operations": [{"name": "pay", "graphql_type": "query", "operation_id": "pay"}],
+        },
+        [
+            (
+                "graphql-type-differs",
+                "contracts[payments-api].operations[pay].graphql_type",
+                "In the definition, pay is a mutation.",
+                "Correct the type.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.definition": {"graphql": "type Order { id: ID! }"}},
         [
             (

@@ -1,0 +1,160 @@
+"""A GraphQL contract in the editor, the review and on paper."""
+
+import pytest
+
+from registry.design.record import DesignRecord
+from registry.design.rules import check
+from registry.document.pictures import policy_picture
+from registry.document.printing.chapters import write_chapters
+from registry.models import Review
+from tests.console.browsing import form
+from tests.console.document.blocks import (
+    DESIGN,
+    SLUG,
+    PlainForm,
+    Window,
+    insert_usual,
+    load_revision,
+    parse,
+    read_text,
+    run_command,
+    start,
+    store,
+)
+
+CHOICE = "retry queries, never mutations"
+WARNING = "Mutations are retried too."
+RETRY = {
+    "max_retries": 2,
+    "strategy": "explicit",
+    "delays_ms": [100, 200],
+    "jitter": "full",
+    "retry_on_statuses": [503],
+    "retry_on_network_errors": False,
+    "attempt_timeout_ms": 1_000,
+}
+CONTRACT = {
+    "name": "api",
+    "protocol": "graphql",
+    "definition": {"graphql": "type Query { findCard: ID report: ID } type Mutation { chargePayPal: ID }"},
+    "policy": {"retry": RETRY},
+}
+SAFE_QUERY = {"operation": "find-card", "path": "/graphql", "idempotent": True}
+ACCIDENT = {"idempotent": False, "policy": {"retry": RETRY, "operations": [SAFE_QUERY]}}
+
+
+def build_record(**fields):
+    return DesignRecord.model_validate({"contracts": [CONTRACT | fields]})
+
+
+def start_with(person, **fields):
+    client = start(person, "graphql")
+    document = load_revision().document
+    store(document | {"contracts": [document["contracts"][0] | CONTRACT | fields]}, person)
+    return client
+
+
+def load_contract():
+    return load_revision().record.contracts[0]
+
+
+def read_page(client, url=DESIGN):
+    return read_text(parse(client.get(url).content))
+
+
+def submit(client):
+    url = f"/integrations/{SLUG}/submit/"
+    client.post(url, form(client.get(url), "submit") | {"change_note": "Retries."})
+    return read_page(client, f"/integrations/{SLUG}/review/")
+
+
+def list_worst_cases(**fields):
+    picture = policy_picture.draw(build_record(**fields).contracts[0])
+    assert picture
+    return {timeline.label: timeline.sentence.split()[2] for timeline in picture.timelines}
+
+
+@pytest.mark.slow
+def test_a_signed_accident_is_named_and_repaired_with_one_button(catalog, ann, sign):
+    client = start_with(ann, **ACCIDENT)
+    assert f"api: {WARNING}" in submit(client)
+    sign(Review.objects.get())
+    page = parse(client.get(DESIGN).content)
+    assert WARNING in read_text(page) and "Only HTTP errors are counted" in read_text(page)
+    repair = page.select_one("[data-command=repair]")
+    client.post(repair["action"], {field["name"]: field["value"] for field in repair.select("[name]")})
+    assert load_contract().reads_graphql and not load_contract().policy.operations
+    assert "Mutations. Worst case: 1 attempt" in read_page(client)
+    review = submit(client)
+    assert WARNING not in review and "Retry queries, never mutations" in review
+
+
+@pytest.mark.slow
+def test_the_choice_replaces_each_other_answer_and_gives_way_to_it(catalog, ann):
+    client = start_with(ann)
+    answers = {"no": False, "yes": True, "yes, with the header X-Once": True, "not known": None, "": None}
+    for text, idempotent in answers.items():
+        Window(client).type("contracts.0.idempotent", CHOICE)
+        PlainForm(ann, "contracts[api]").save(act="done")
+        contract = load_contract()
+        assert (contract.reads_graphql, contract.idempotent, contract.idempotency_header) == (True, False, None)
+        Window(client).type("contracts.0.idempotent", text)
+        assert (load_contract().retries_only_queries, load_contract().idempotent) == (None, idempotent)
+
+
+@pytest.mark.slow
+def test_operations_and_their_settings_are_typed_by_their_real_names(catalog, ann):
+    client = start_with(ann, retries_only_queries=True)
+    run_command(client, "add", "contracts[api].operations", "chargePayPal\nsubscription onRefund")
+    run_command(client, "add", "contracts[api].policy.operations", "findCard")
+    for refused in ("mutation chargePayPal", "unknownField", "POST /graphql"):
+        assert run_command(client, "add", "contracts[api].operations", refused)["state"] == "refused"
+    titles = [operation.graphql_title for operation in load_contract().operations]
+    assert titles == ["mutation chargePayPal", "subscription onRefund"]
+    assert "query findCard. Worst case: 3 attempts" in submit(client)
+
+
+@pytest.mark.parametrize("listed", [{"name": "charge-pay-pal"}, {"name": "pay", "operation_id": "chargePayPal"}])
+def test_paper_takes_missing_types_and_names_from_the_definition(db, listed):
+    printed = repr(list(write_chapters(build_record(operations=[listed, {"name": "gone"}]), {}, {}, SLUG)))
+    assert "mutation chargePayPal" in printed and "not stated not stated" not in printed
+
+
+def test_pictures_promise_nothing_by_name_unless_requests_are_read():
+    assert list_worst_cases(**ACCIDENT) == {
+        "Calls to other paths": "1",
+        "Every query and mutation sent to /graphql": "3",
+    }
+    policy = {"retry": RETRY, "operations": [SAFE_QUERY | {"operation": "charge-pay-pal"}, {"operation": "report"}]}
+    assert list_worst_cases(retries_only_queries=True, idempotency_header="X-Once", policy=policy) == {
+        "Other queries": "3",
+        "Other mutations": "1",
+        "mutation chargePayPal": "1",
+        "query report": "3",
+    }
+
+
+@pytest.mark.parametrize("is_chosen", [True, None])
+def test_no_finding_advises_a_path_or_a_retry_of_200(is_chosen):
+    settings = [SAFE_QUERY, {"operation": "report", "path": "/graphql"}, {"operation": "unknown"}]
+    record = build_record(
+        retries_only_queries=is_chosen,
+        base_urls=[{"environment": "production", "url": "https://cards.example.com/graphql"}],
+        errors=[{"status": "200", "code": "INTERNAL", "action": "retry_with_backoff"}],
+        policy={"retry": RETRY, "operations": settings},
+    )
+    findings = [finding for finding in check(record) if finding.path.startswith("contracts")]
+    assert {"operation-policy-unmatched", "retry-promised"} <= {finding.code for finding in findings}
+    assert [finding.fix for finding in findings if "path" in finding.fix or "Add 200" in finding.fix] == []
+
+
+@pytest.mark.slow
+def test_each_code_of_a_status_is_pasted_and_filled_in_by_itself(catalog, ann):
+    client = start_with(ann, errors=[{"status": "409", "code": code} for code in ("LOCKED", "GONE", "TAKEN")])
+    table = "Status\tCode\tAction\n409\tLOCKED\tRetry with back-off\n409\tLATE\tEscalate"
+    Window(client).press("paste", "contracts.0.errors.0.status", text=table)
+    insert_usual(client, "contracts[api].errors")
+    locked, gone, taken, late = load_contract().errors
+    assert (locked.code, locked.action, late.code) == ("LOCKED", "retry_with_backoff", "LATE")
+    assert gone.action and taken.action
+    assert "services get the row that repeats least" in submit(client)
