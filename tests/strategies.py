@@ -27,6 +27,7 @@ from registry.design.record.base import (
 from registry.design.record.contracts import StatusRange
 from registry.design.record.deadlines import Deadline
 from registry.design.record.notes import Digest, Pointer
+from registry.design.record.websockets import CloseStatus
 
 NAMES = ("order-service", "payment-service", "production", "staging", "a")
 LINES = (
@@ -101,10 +102,23 @@ _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
     (Day, st.sampled_from(("2027-03-31", "1999-12-01"))),
     (Digest, st.sampled_from(("0" * 64, "ab" * 32))),
     (Url, st.sampled_from(("https://a.example/v1", "http://b.example", "http://localhost:1"))),
-    (UrlOrHost, st.sampled_from(("https://a.example/v1", "http://b.example", "http://localhost:1", "a.example:443"))),
+    (
+        UrlOrHost,
+        st.sampled_from(
+            (
+                "https://a.example/v1",
+                "http://b.example",
+                "http://localhost:1",
+                "a.example:443",
+                "wss://a.example/feed",
+                "amqp://b.example/%2F",
+            )
+        ),
+    ),
     (Duration, st.sampled_from(("PT0S", "PT15M", "P7D", "P99999D", "P2W"))),
     (Decimal, st.sampled_from(("0", "1", "2", "1.5", "999999999999"))),
     (Percent, st.sampled_from(("0", "99.95", "100"))),
+    (CloseStatus, st.sampled_from(("1000", "4004"))),
     (StatusRange, st.sampled_from(("429", "5xx", "502/503", "500-504", "504-500", "4xx/404", "UNAVAILABLE", "401"))),
 ]
 

@@ -34,7 +34,7 @@ def read_methods(source: str | None) -> dict[str, Method] | None:
     file = read(source).file if source else None
     if file is None:
         return None
-    methods = {}
+    methods: dict[str, Method] = {}
     for service in file.services:
         qualified_name = f"{file.package}.{service.name}" if file.package else service.name
         methods |= {f"/{qualified_name}/{method.name}": method for method in service.methods}
