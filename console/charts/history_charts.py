@@ -138,7 +138,7 @@ def _build_latency_heading(
 
 
 def _iter_expected(record: DesignRecord) -> Iterator[str]:
-    if any(contract.protocol not in ("amqp", "file") for contract in record.contracts):
+    if any(not contract.traits.is_indirect for contract in record.contracts):
         yield from ("calls", "errors", "latency")
     if any(contract.policy.circuit_breaker != CircuitBreaker() for contract in record.contracts):
         yield "breakers"

@@ -15,7 +15,7 @@ _ALL_BUT_FILES = list_protocols(lambda traits: traits.operation != "file")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "idempotency_header"): _WITH_URLS,
     (Contract, "expected_requests_per_minute"): _ALL_BUT_FILES,
-    (Contract, "address"): ("database", "other"),
+    (Contract, "address"): list_protocols(lambda traits: traits.is_free_form),
     (Contract, "base_urls"): _WITH_URLS,
     (Contract, "operations"): list_protocols(lambda traits: traits.operation in ("route", "method", "graphql")),
     (Contract, "errors"): _WITH_ERRORS,

@@ -55,6 +55,11 @@ class Traits:
         return self.operation in ("frame", "message")
 
     @property
+    def is_transfer(self) -> bool:
+        """Whether the record only knows that data moves, and not which side asks for it."""
+        return self.operation == "file" or (self.is_unread and self.usual_type is None)
+
+    @property
     def has_paths(self) -> bool:
         return self.operation in ("route", "method")
 
@@ -63,8 +68,8 @@ class Traits:
         return self.operation not in ("route", "unread")
 
     @property
-    def may_stream(self) -> bool:
-        """Whether its definition can have streams beside calls."""
+    def has_source(self) -> bool:
+        """Whether a source defines its calls, their answers and its streams."""
         return self.operation in ("method", "graphql")
 
 

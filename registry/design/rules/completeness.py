@@ -20,6 +20,7 @@ from ..record.ordering import Ordering
 from ..record.overview import Overview
 from ..record.parties import Party
 from ..record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from ..record.protocols import list_protocols
 from ..record.saga import Saga, SagaStep
 from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
@@ -229,7 +230,7 @@ REQUIREMENTS = (
     Requirement("rotation-missing",   Authentication, ("rotation_period", "rotation_process"),        "SABF", "EWHH",
            "Without planned rotation, replacing leaked credentials causes an outage.", _has_secret),
     Requirement("base-url-missing",   Contract,       ("base_urls",),                                 "SABF", "EEWW",
-           "The consumer must know where to call in each environment.", _build_protocol_filter("rest", "graphql", "grpc", "websocket", "soap")),
+           "The consumer must know where to call in each environment.", _build_protocol_filter(*list_protocols(lambda traits: traits.is_routable))),
     Requirement("error-table-missing", Contract,      ("errors",),                                    "SABF", "EEWW",
            "Consumers handle errors as this table says. Without it, every team handles a 409 differently.", _is_call),
     Requirement("load-unstated",      Contract,       ("expected_requests_per_minute",),              "SABF", "WWHH",

@@ -11,6 +11,7 @@ from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import OperationPolicy, Policy, Retry
+from registry.design.streams import has_only_streams, is_stream, list_streams
 from registry.support.shortening import shorten
 
 ANY_CALLS = [Operation(method=method) for method in ("GET", "PUT", "DELETE", "POST", "PATCH")]
@@ -89,7 +90,7 @@ class _Calls:
 
 
 def draw(contract: Contract) -> Picture | None:
-    """Return None if the policy says nothing about time or retries."""
+    """Return None if the policy says nothing about time or retries, or if no SDK applies it."""
     timelines = _build_timelines(contract, _group_ordinary_calls(contract))
     timelines += shorten(
         _build_timelines(contract, _list_own_calls(contract).values()), MAX_PICTURES, "pictures of calls"
@@ -104,6 +105,8 @@ def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
         return _group_graphql_calls(contract)
     if name and contract.protocol == "graphql" and not contract.reads_graphql:
         name = "Calls to other paths" if list_own_policies(contract) else ""
+    if contract.traits.operation == "method" and list_streams(contract):
+        name = "Other unary calls" if name else "Unary calls"
     operations = [Operation(method="POST")]
     if contract.protocol == "rest":
         operations = [operation for operation in list_ordinary_operations(contract) if operation.method] or ANY_CALLS
@@ -111,7 +114,7 @@ def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
     methods = list(dict.fromkeys(call.method for call in calls))
     unsafe_methods = list(dict.fromkeys(call.method for call in calls if not repeats.is_repeated(call)))
     retry = contract.policy.retry
-    if not contract.traits.is_call or not retry.max_retries or _retries_only_refusals(contract, retry):
+    if not retry.max_retries or _retries_only_refusals(contract, retry):
         unsafe_methods = []
     if len(unsafe_methods) in (0, len(methods)):
         return [_Calls(name, contract.policy, not unsafe_methods, contract.expected_requests_per_minute)]
@@ -143,7 +146,7 @@ def _list_own_calls(contract: Contract) -> dict[str, _Calls]:
             label = operation.graphql_title
         elif contract.protocol == "graphql":
             label = f"Every query and mutation sent to {operation.path}" if operation.path else ""
-        if label:
+        if label and not is_stream(contract, operation):
             calls[name] = _Calls(label, policy, repeats.is_repeated(repeats.build_call(contract, operation, overrides)))
     return calls
 
@@ -202,6 +205,8 @@ def _add_missing_policies(old: Contract, new: Contract) -> Contract:
 
 
 def _build_timelines(contract: Contract, groups: Iterable[_Calls]) -> list[Timeline]:
+    if not contract.traits.is_call or has_only_streams(contract):
+        return []
     return list(filter(None, (_build_timeline(contract, calls) for calls in groups)))
 
 
@@ -227,9 +232,9 @@ def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
 
 
 def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
-    """Say why no retry is made. Other protocols have no SDK, so their retries count as stated."""
+    """Say why no retry is made."""
     retry = calls.policy.retry
-    if retry.max_retries == 0 or not contract.traits.is_call:
+    if retry.max_retries == 0:
         return ""
     if retry.max_retries is None:
         return " No number of retries is stated, so the SDKs make none."

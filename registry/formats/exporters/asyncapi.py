@@ -20,7 +20,6 @@ from .schemas import Schemas, parse_json
 from .yaml_json import as_yaml, drop_empty
 
 AVRO_FORMAT = "application/vnd.apache.avro;version=1.9.0"
-PROTOCOLS = ("websocket", "amqp")
 
 
 def write_asyncapi(record: DesignRecord, cover: Cover) -> str:
@@ -39,7 +38,7 @@ def write_asyncapi(record: DesignRecord, cover: Cover) -> str:
             event, publisher_channels[0] if len(publisher_channels) == 1 else builder.add_channel(event.name, None)
         )
     for contract in record.contracts:
-        if contract.protocol in PROTOCOLS:
+        if contract.traits.is_messaging:
             builder.add_contract(contract)
     if not builder.channels:
         return ""

@@ -12,7 +12,7 @@ def add_streams(settings: dict[str, Any]) -> dict[str, Any]:
     """Return the body of a release, with the streams that it doesn't name."""
     contracts = dict(settings["contracts"])
     for name, contract in contracts.items():
-        if "streams" not in contract and get_traits(contract.get("protocol")).may_stream:
+        if "streams" not in contract and get_traits(contract.get("protocol")).has_source:
             streams = _load_streams(settings["integration"], settings["content_hash"])
             contracts[name] = contract | {"streams": streams.get(name)}
     return settings | {"contracts": contracts}

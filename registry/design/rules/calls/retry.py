@@ -175,11 +175,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
         return
     count = _format_retry_count(scope.part)
     writes = _list_writes(contract)
-    if (
-        contract.idempotent is False
-        and contract.idempotency_header
-        and (writes or contract.protocol in ("grpc", "graphql"))
-    ):
+    if contract.idempotent is False and contract.idempotency_header and (writes or contract.traits.has_source):
         calls = join_words(writes or ["The call"])
         message = f"{calls} is not idempotent, but the oldest SDKs retry it {count}, because it has a key."
         fix = "Remove the idempotency header, or set max retries to 0."

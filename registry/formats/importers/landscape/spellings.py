@@ -3,6 +3,8 @@
 import re
 from collections.abc import Sequence
 
+from registry.design.record import protocols
+
 from .model import normalize_name
 
 
@@ -66,11 +68,9 @@ CRITICALITIES = _index_by_word(
         "low": "L, niedrig, gering",
     }
 )
-TYPE_OF_PROTOCOL = {
-    **dict.fromkeys(("rest", "grpc", "graphql", "soap", "database"), "synchronous"),
-    **dict.fromkeys(("amqp", "events"), "asynchronous"),
-    "websocket": "bidirectional",
-    "file": "file_based",
+TYPE_OF_PROTOCOL: dict[str, str] = {
+    **{name: traits.usual_type for name, traits in protocols.PROTOCOLS.items() if traits.usual_type},
+    "events": "asynchronous",
 }
 FILLERS = {"api", "json", "apache", "aws", "business", "mission", "transfer", "topic", "over", "via", "based"}
 """Words that don't change the meaning of a choice, as in “REST API”."""

@@ -10,10 +10,11 @@ from django.db import connection
 
 from registry.design.record import DesignRecord
 from registry.design.record.base import add_scheme
+from registry.design.record.protocols import list_protocols
 from registry.design.record.upgrades import upgrade
 from registry.telemetry.names import Address, parse_address
 
-OTHER_THAN_HTTP = ("amqp", "database")
+OTHER_THAN_HTTP = list_protocols(lambda traits: traits.telemetry == "apart")
 """A contract with one of these doesn't explain direct calls between its systems."""
 # A new draft of an integration in force counts too, for the contracts that it adds.
 _CONTRACTS = """

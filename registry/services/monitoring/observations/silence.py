@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 
 from registry.design.diff.consequence import format_names
+from registry.design.record import protocols
 from registry.formats.monitoring.telemetry import BY_NAME, Source
 from registry.models import TelemetryServer
 from registry.services.monitoring.observations.designs import Design, parse_url
 from registry.services.monitoring.observations.traffic import SAME_TIME, Traffic
 from registry.telemetry.names import parse_address
 
-PROTOCOLS = {"rest": "http", "graphql": "http", "soap": "http", "grpc": "grpc"}
+PROTOCOLS = {name: str(traits.telemetry) for name, traits in protocols.PROTOCOLS.items() if traits.is_call}
 """What the sources call the protocols of contracts."""
 _GATEWAY = re.compile("gateway|proxy|egress|ingress|envoy|kong|nginx|traefik|apigee|apim|waypoint")
 
