@@ -55,6 +55,7 @@ CAN = [
     "shared-limits",
     "grants",
     "calendar-day",
+    "graphql",
 ]
 
 
@@ -147,6 +148,16 @@ class Harness:
         except httpx.TransportError:
             return {"error": "network"}
         return {"status": response.status_code, "body": response.text}
+
+    def clients(self, command: dict[str, Any]) -> dict[str, Any]:
+        from clients_python import NAMES  # other cases don't need its libraries
+
+        return {"names": NAMES}
+
+    def send(self, command: dict[str, Any]) -> dict[str, Any]:
+        from clients_python import Sender
+
+        return Sender(self.integration, command).send()
 
     def call_together(self, command: dict[str, Any]) -> dict[str, Any]:
         calls = []

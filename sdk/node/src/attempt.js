@@ -8,6 +8,7 @@ const { setImmediate } = require("./builtins.js").timers;
 const { watchAgent, watchDispatcher } = require("./connection-queue.js");
 const { borrowController, returnController } = require("./controllers.js");
 const { RedirectError, TimeoutError, isError } = require("./errors.js");
+const { hasOnlyErrors, readAhead, shouldRead } = require("./graphql-answers.js");
 const { RedirectChain } = require("./redirects.js");
 const { bufferResponse } = require("./response.js");
 const { NO_LIMIT_MS } = require("./settings.js");
@@ -27,6 +28,8 @@ const HEAD_START_MS = 5;
  * @property {Error} [error]
  * @property {boolean} [wasNotHandled] whether the provider surely did nothing, so that any request can be repeated
  * @property {RedirectChain} [redirects]
+ * @property {boolean} [hasOnlyErrors] whether a GraphQL answer has errors and no data
+ * @property {boolean} [isBuffered] whether a body that was to be streamed has been read to its end
  */
 
 let openAttempts = 0;
@@ -147,10 +150,10 @@ class AttemptTimer {
 
 /**
  * Rejects only if the caller aborts or the request is invalid, neither of which is a failure of the provider.
- * @param {typeof fetch} send @param {PreparedRequest} request @param {AttemptTimer} timer
+ * @param {typeof fetch} send @param {PreparedRequest} request @param {AttemptTimer} timer @param {Contract} contract
  * @returns {Promise<Outcome>}
  */
-async function attempt(send, { url, init }, timer) {
+async function attempt(send, { url, init }, timer, contract) {
   const { loan } = timer;
   const controller = loan?.controller;
   const cancel = () => controller?.abort(init.signal?.reason);
@@ -168,16 +171,22 @@ async function attempt(send, { url, init }, timer) {
     timer.receiveHeaders();
     const { status } = response;
     const wasRedirected = response.redirected || redirects.count > 0;
+    /** @type {Outcome} */
     const outcome = { status, response, redirects, wasNotHandled: status === 429 && !wasRedirected };
     if (init.stream) timer.releaseAfter(response.body);
-    if (init.stream || !response.body) return outcome;
+    const readsAnswer = shouldRead(contract, response);
+    if (init.stream) return readsAnswer ? Object.assign(outcome, await readAhead(response)) : outcome;
+    if (readsAnswer && !response.body) outcome.hasOnlyErrors = hasOnlyErrors(response.axiosResponse?.data);
+    if (!response.body) return outcome;
     // arrayBuffer() copies the body twice, so it's only used for bodies without a reader, such as node-fetch's.
     const reader = response.body.getReader?.();
     const chunks = [];
     if (reader) for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
     else chunks.push(new Uint8Array(await response.arrayBuffer()));
     if (loan) returnController(loan);
-    return { ...outcome, response: bufferResponse(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
+    const bytes = chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
+    if (readsAnswer) outcome.hasOnlyErrors = hasOnlyErrors(bytes.length ? bytes : response.axiosResponse?.data);
+    return { ...outcome, response: bufferResponse(response, bytes) };
   } catch (error) {
     init.signal?.throwIfAborted();
     if (signal?.aborted) return { status: 0, error: signal.reason };

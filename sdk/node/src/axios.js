@@ -156,6 +156,7 @@ class AxiosCall {
       ownTimeoutMs: readOwnTimeoutMs(config),
       retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
       selectAgent: (/** @type {string} */ url) => selectAgent(config, url),
+      addParameters: (/** @type {string} */ url) => addParameters(this.#axios, config, url),
       keepsForm: typeof this.#otherAdapter === "function",
       axiosCall: this,
     };
@@ -189,7 +190,9 @@ class AxiosCall {
     const headers = readHeaders(this.#axios.AxiosHeaders.from(response.headers));
     const { status } = response;
     const redirected = init.hidesRedirects;
-    if (this.#otherAdapter) return { status, headers, redirected, body: init.stream ? response.data : null };
+    if (this.#otherAdapter) {
+      return { status, headers, redirected, body: init.stream ? response.data : null, axiosResponse: response };
+    }
     if (typeof response.data?.pipe !== "function") response.data = Readable.from(response.data ?? []);
     return { status, headers, body: response.data, arrayBuffer: () => this.#readBody() };
   }
@@ -313,6 +316,11 @@ function selectAgent(config, url) {
   return url.startsWith("https:") ? (config.httpsAgent ?? https.globalAgent) : (config.httpAgent ?? http.globalAgent);
 }
 
+/** @param {any} axios @param {any} config @param {string} url @returns {string} */
+function addParameters(axios, { params, paramsSerializer }, url) {
+  return params ? new axios.Axios({}).getUri({ url, params, paramsSerializer }) : url;
+}
+
 /** Returns the part of fetch's Headers that the policy reads. @param {any} headers */
 function readHeaders(headers) {
   return {
@@ -338,3 +346,4 @@ exports.convertError = convertError;
 exports.selectAgent = selectAgent;
 exports.readHeaders = readHeaders;
 exports.decodeBody = decodeBody;
+exports.addParameters = addParameters;

@@ -12,7 +12,14 @@ const { isPipedForm, withStreamedForm } = require("./bodies.js");
 const { CircuitOpenError, TimeoutError, isCancellation, isClientTimeout, isTimeoutSignal } = require("./errors.js");
 const { OpenBody } = require("./open-body.js");
 const { isRedirect } = require("./redirects.js");
-const { hasOriginOf, needsBuffering, prepare, selectSettings, withBufferedBody } = require("./request.js");
+const {
+  hasOriginOf,
+  hidesGraphql,
+  needsBuffering,
+  prepare,
+  selectSettings,
+  withBufferedBody,
+} = require("./request.js");
 const { discardBody } = require("./response.js");
 const { asksTooLong, computeDelayMs, findErrorRow, isFailure, isRetryable } = require("./retries.js");
 const { hasTimeouts, REFRESH_ACTION } = require("./settings.js");
@@ -35,7 +42,9 @@ function createLiveFetch(integration, gate, options) {
   return async (input, init = {}) => {
     if (integration.starting) await integration.waitForStart(init.signal);
     const startedAt = performance.now();
-    const contract = selectSettings(input, init, integration.beginCall(gate), options);
+    const common = integration.beginCall(gate);
+    if (hidesGraphql(input, common)) init = await withBufferedBody(input, init, common.timeouts.totalMs);
+    const contract = selectSettings(input, init, common, options);
     if (isPipedForm(init.body)) init = withStreamedForm(init);
     if (needsBuffering(input, init)) init = await withBufferedBody(input, init, contract.timeouts.totalMs);
     const request = prepare(input, init, contract, options);
@@ -198,7 +207,7 @@ class Call {
       const timer = new AttemptTimer(this.#contract, this.#deadline, stream);
       this.#timer = timer;
       try {
-        this.#outcome = await attempt(send, this.#request, timer);
+        this.#outcome = await attempt(send, this.#request, timer, this.#contract);
       } catch (error) {
         this.#recordAbort(permit, timer);
         throw error;
@@ -324,7 +333,8 @@ class Call {
   /** @param {api.Verdict["stoppedBy"]} stoppedBy */
   #finish(stoppedBy) {
     const failed = isFailure(this.#outcome, this.#row) || this.hasUnexpectedRedirect;
-    this.#count(failed, this.#request.init.stream ? this.#outcome.response?.body : undefined);
+    const isStreamed = this.#request.init.stream && !this.#outcome.isBuffered;
+    this.#count(failed, isStreamed ? this.#outcome.response?.body : undefined);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
     this.#tally.countStatus(response.status);

@@ -5,6 +5,7 @@
 const { randomUUID } = require("./builtins.js").crypto;
 const { copyBody, encodeForm, isForm } = require("./bodies.js");
 const { NoSettingsError, TimeoutError } = require("./errors.js");
+const { selectGraphqlSettings } = require("./graphql-requests.js");
 const { SAFE_METHODS, selectOperation, selectWithoutAddress } = require("./operations.js");
 const { toNativeSignal } = require("./signals.js");
 
@@ -15,6 +16,7 @@ const UNKNOWN_ORIGIN = "http://unknown.invalid";
  * @typedef {object} SenderOptions
  * @property {unknown} [agent] node-fetch's agent of node:http
  * @property {(url: string) => unknown} [selectAgent] returns the agent that axios uses
+ * @property {(url: string) => string} [addParameters] returns the URL with the parameters that axios will add
  * @property {boolean} [keepsForm] whether the sender, such as a mock of axios, must get a FormData as it is
  * @property {boolean} [hidesRedirects] whether the sender follows redirects, so that a refusal may follow an effect
  * @property {number} [ownTimeoutMs] the sender's own timeout, if it shows one
@@ -37,17 +39,25 @@ function isRequest(input) {
 
 /**
  * Returns the settings for the operation that a request belongs to.
- * @param {string | URL | Request} input @param {CallOptions} init @param {Contract} contract
+ * @param {string | URL | Request} input @param {CallOptions & SenderOptions} init @param {Contract} contract
  * @param {HttpOptions} options
  */
 function selectSettings(input, init, contract, options) {
-  if (!contract.operations?.length) return contract;
+  if (!contract.operations?.length && !contract.graphqlOperations) return contract;
   const endpoint = options.baseUrl ?? contract.endpoint;
   const target = isRequest(input) ? input.url : String(input);
   const url = resolve(target, endpoint);
   const method = (init.method ?? (isRequest(input) ? input.method : "GET")).toUpperCase();
+  if (contract.graphqlOperations) {
+    return selectGraphqlSettings(contract, method, init.addParameters?.(url ?? target) ?? url ?? target, init.body);
+  }
   if (!url) return selectWithoutAddress(contract, method, target.replace(/^\/?/, "/").replace(/[?#].*/, ""));
   return selectOperation(contract, method, new URL(url), endpoint);
+}
+
+/** A Request shows even a text as a stream. @param {string | URL | Request} input @param {Contract} contract */
+function hidesGraphql(input, contract) {
+  return contract.graphqlOperations && isRequest(input) && /json/i.test(input.headers.get("content-type") ?? "");
 }
 
 /** Whether the body can only be read once. @param {string | URL | Request} input @param {CallOptions} init */
@@ -167,6 +177,7 @@ function lowerCaseNames(headers) {
 }
 
 exports.selectSettings = selectSettings;
+exports.hidesGraphql = hidesGraphql;
 exports.needsBuffering = needsBuffering;
 exports.withBufferedBody = withBufferedBody;
 exports.isRequest = isRequest;

@@ -101,6 +101,17 @@ function bufferResponse(response, bytes) {
   return /** @type {Response & BufferedResponse} */ (new BufferedResponse(response, bytes));
 }
 
+/** Returns the same response with another stream. @param {any} response @param {ReadableStream} body */
+function replaceBody(response, body) {
+  if (response.axiosResponse) {
+    response.axiosResponse.data = body;
+    return { ...response, body };
+  }
+  const copy = new response.constructor(body, response);
+  for (const name of ["redirected", "type", "url"]) Object.defineProperty(copy, name, { get: () => response[name] });
+  return copy;
+}
+
 /** Frees the connection of a response that nobody will read. @param {Response | undefined} response */
 function discardBody(response) {
   const body = response?.body;
@@ -110,3 +121,4 @@ function discardBody(response) {
 
 exports.bufferResponse = bufferResponse;
 exports.discardBody = discardBody;
+exports.replaceBody = replaceBody;

@@ -24,8 +24,8 @@ function covers(pattern, status) {
 }
 
 /** Whether the circuit breaker counts a failure. @param {Outcome} outcome @param {ErrorRow | undefined} row */
-function isFailure({ response, status }, row) {
-  return !response || status >= 500 || row?.action === "fail_fast";
+function isFailure({ response, status, hasOnlyErrors = false }, row) {
+  return !response || hasOnlyErrors || status >= 500 || row?.action === "fail_fast";
 }
 
 /** @param {Contract} contract @param {Outcome} outcome @param {ErrorRow | undefined} row */

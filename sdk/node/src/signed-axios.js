@@ -5,6 +5,7 @@
 /** @import { Caller } from "./fetch.js" */
 /** @import { Integration } from "./integration.js" */
 const {
+  addParameters,
   convertError,
   decodeBody,
   describeOwnTimeout,
@@ -76,7 +77,12 @@ class SignedCall {
     const baseURL = needsEndpoint ? commonSettings.endpoint : config.baseURL;
     const options = { baseUrl: resolve(baseURL ?? "", undefined) };
     try {
-      const contract = selectSettings(path, config, commonSettings, options);
+      const description = {
+        method: config.method,
+        body: config.data,
+        addParameters: (/** @type {string} */ url) => addParameters(this.#axios, config, url),
+      };
+      const contract = selectSettings(path, description, commonSettings, options);
       const request = prepareSigned(path, await this.#buildInit(contract), contract, options);
       /** @param {unknown} _url @param {any} attempt */
       const send = (_url, attempt) => {
@@ -153,6 +159,7 @@ class SignedCall {
       status,
       headers: readHeaders(this.#axios.AxiosHeaders.from(headers)),
       redirected: hidesRedirects && request?._redirectable?._redirectCount !== 0,
+      axiosResponse: this.#response,
       body: isStreamed ? data : NO_BYTES,
       arrayBuffer: () => (readsBody ? this.#readBody() : NO_BYTES),
     };

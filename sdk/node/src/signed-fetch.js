@@ -6,6 +6,7 @@
 /** @import { Integration } from "./integration.js" */
 const { isPipedForm, withStreamedForm } = require("./bodies.js");
 const {
+  hidesGraphql,
   isRequest,
   listAddedHeaders,
   mergeRequest,
@@ -24,7 +25,9 @@ function createSignedFetch(integration, name, makeCall, options) {
     if (integration.starting) await integration.waitForStart(callerInit?.signal);
     const startedAt = performance.now();
     let init = callerInit ?? {};
-    const contract = selectSettings(input, init, integration.contract(name), options);
+    const common = integration.contract(name);
+    if (hidesGraphql(input, common)) init = await withBufferedBody(input, init, common.timeouts.totalMs);
+    const contract = selectSettings(input, init, common, options);
     const hasRetries = contract.retry.maxRetries > 0;
     if (hasRetries && isPipedForm(init.body)) init = withStreamedForm(init);
     if (hasRetries) init = await withBufferedBody(input, init, contract.timeouts.totalMs);

@@ -7,6 +7,7 @@ import pg from "pg";
 import { Agent, ProxyAgent, fetch as undiciFetch } from "undici";
 import { RedirectError } from "../src/errors.js";
 import { ProcessedEvents, Registry, VERSION, withTracing } from "../src/index.js";
+import { CLIENTS, send } from "./harness-clients.js";
 
 const DATABASE_URL = process.env.CONTRACT_DATABASE_URL;
 const CAN = [
@@ -35,6 +36,7 @@ const CAN = [
   "shared-limits",
   "grants",
   "calendar-day",
+  "graphql",
 ];
 const ERRORS = {
   CircuitOpenError: "circuit_open",
@@ -115,6 +117,14 @@ class Slot {
       if (!ERRORS[error.name]) throw error;
       return { error: ERRORS[error.name], message: error.message };
     }
+  }
+
+  clients() {
+    return { names: Object.keys(CLIENTS) };
+  }
+
+  send(command) {
+    return send(this.integration, command);
   }
 
   async call_together(command) {

@@ -7,6 +7,19 @@ from typing import Any
 import aiohttp
 
 from .body_progress import BodyProgress
+from .graphql_calls.answers import Answer
+
+
+async def read_ahead(response: aiohttp.ClientResponse) -> Answer:
+    """Read the beginning of an answer, and put it back as the deprecated `unread_data` does."""
+    content, answer = response.content, Answer()
+    while not content.at_eof() and answer.needs_more:
+        answer.add(await content.readany())
+    if beginning := b"".join(answer.parts):
+        content._buffer.appendleft(beginning)
+        content._size += len(beginning)
+        content._cursor -= len(beginning)
+    return answer
 
 
 def watch_body(response: aiohttp.ClientResponse, timeout: aiohttp.ClientTimeout) -> BodyProgress | None:

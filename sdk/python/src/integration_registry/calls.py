@@ -94,6 +94,12 @@ class Answered:
     retry_after_s: float | None = None
 
 
+class ErrorsWithoutData(Answered):
+    """A GraphQL provider responded with status 200, but only with errors."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True, slots=True)
 class Failed:
     """There was no valid response."""
@@ -279,7 +285,7 @@ def counts_as_failure(contract: Contract, result: Answered | Failed) -> bool:
     Failed connections, statuses of 500 and above, and errors with the action `fail_fast` count. Other client errors,
     such as invalid or too many requests, do not.
     """
-    if isinstance(result, Failed):
+    if isinstance(result, (Failed, ErrorsWithoutData)):
         return True
     row = row_for(contract, result)
     return result.status >= 500 or (row is not None and row.action == "fail_fast")

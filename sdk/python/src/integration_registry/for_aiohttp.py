@@ -17,11 +17,12 @@ from aiohttp.tracing import Trace
 from yarl import URL
 
 from . import errors
-from .aiohttp_body import watch_body
+from .aiohttp_body import read_ahead, watch_body
 from .bodies import take_fingerprint
 from .call_state import REDIRECT_CHAIN, CallState, RedirectChain
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
+from .graphql_calls.answers import Answer, should_read
 from .integration import Integration, Outlet
 from .libraries import describe_old_library, warn_if_old
 from .policy import Exchange, Policy, list_changed_headers, read_answer
@@ -33,6 +34,8 @@ except ImportError:
     raise ImportError(describe_old_library("aiohttp", aiohttp.__version__)) from None
 
 __all__ = ["CircuitOpen", "LimitReached", "open_session"]
+
+_NETWORK_ERRORS = (aiohttp.ClientConnectionError, aiohttp.ClientResponseError, aiohttp.ClientPayloadError, TimeoutError)
 
 
 class CircuitOpen(errors.CircuitOpen, aiohttp.ClientConnectionError):
@@ -171,7 +174,7 @@ async def _apply_policy(
     chain = REDIRECT_CHAIN.get() or RedirectChain(request.session)
     call = CallState(base_url, is_streamed=True, expects_redirects=True)
     chain.pass_times_to(call)
-    exchange = _Exchange(request, handler, payloads, is_full=policy.is_full)
+    exchange = _Exchange(request, handler, payloads, call, is_full=policy.is_full)
     request.exchange, request.follows_settings = exchange, True
     try:
         await policy.run_async(call, exchange, exchange.attempt)
@@ -202,12 +205,22 @@ class _Exchange(Exchange):
     own_timeout = aiohttp.ClientTimeout()
 
     def __init__(
-        self, request: ClientRequest, handler: ClientHandlerType, payloads: list[Payload], *, is_full: bool
+        self,
+        request: ClientRequest,
+        handler: ClientHandlerType,
+        payloads: list[Payload],
+        call: CallState,
+        *,
+        is_full: bool,
     ) -> None:
-        self._is_full = is_full
+        self._call, self._is_full = call, is_full
         self.method, self.url, self.headers = request.method, request.url, request.headers
         self._request, self._handler = request, handler
         self._fingerprints = {payload: take_fingerprint(payload._value) for payload in payloads}
+
+    def get_body(self) -> object:
+        body = self._request.body
+        return body._value if isinstance(body, aiohttp.BytesPayload) else body
 
     def has_same_body(self) -> bool:
         return all(
@@ -219,13 +232,22 @@ class _Exchange(Exchange):
         self.discard()
         if signed:
             self._request.headers.update(list_changed_headers(self, signed))
-        self._command = command
+        self._command, answer = command, None
         try:
             async with asyncio.timeout(limit_or_none(command.read_s)) as self._timeout:
                 self.response = await self._handler(self._request)
-        except (aiohttp.ClientConnectionError, aiohttp.ClientResponseError, TimeoutError) as error:
+                if should_read(self._call.contract, self.response.status, self.response.headers):
+                    answer = await self._read_ahead(self.response)
+        except _NETWORK_ERRORS as error:
+            self.discard()
             return self._fail(error)
-        return read_answer(self.response.status, self.response.headers)
+        return read_answer(self.response.status, self.response.headers, answer)
+
+    async def _read_ahead(self, response: ClientResponse) -> Answer:
+        if not response.content.is_eof():
+            self._command.has_headers = True
+            self._reschedule(self._command.ends_at - time.monotonic())
+        return await read_ahead(response)
 
     def discard(self) -> None:
         if self.response is not None:

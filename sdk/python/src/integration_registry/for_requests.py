@@ -20,13 +20,14 @@ from .bodies import take_fingerprint
 from .call_state import REDIRECT_CHAIN, CallState, RedirectChain
 from .calls import Answered, Failed, Send
 from .credentials import Credentials
+from .graphql_calls.answers import Answer, should_read
 from .integration import Integration
 from .libraries import warn_if_old
 from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .requests_errors import AttemptTimeout, BrokenBody, widen_stream_errors
 from .settings import limit_or_none
 from .stacked_retries import warn_of_retries
-from .urllib3_body import watch_body
+from .urllib3_body import read_ahead, watch_body
 from .urllib3_deadline import TIMER, SignedTimer, Timer, add_deadlines, has_own_retries
 
 __all__ = ["CircuitOpen", "LimitReached", "LiveSession"]
@@ -215,6 +216,7 @@ class _Exchange(Exchange):
         self._send, self._call = send, call
         self._timeout_option, self._caller_timeout = timeout, _parse_timeout(timeout)
         self._is_full, self._has_deadlines = policy.is_full, has_deadlines
+        self._callers_body = request.body
         is_in_memory = _is_in_memory(request.body)
         self._body_position = None if is_in_memory else _find_position(request.body)
         self._can_resend = is_in_memory or self._body_position is not None
@@ -224,6 +226,9 @@ class _Exchange(Exchange):
             self.headers.pop("Transfer-Encoding", None)
             self.headers["Content-Length"] = str(len(self._request.body))
         self._fingerprint = take_fingerprint(self._request.body)
+
+    def get_body(self) -> object:
+        return self._callers_body
 
     def has_same_body(self) -> bool:
         return self._can_resend and take_fingerprint(self._request.body) == self._fingerprint
@@ -242,6 +247,7 @@ class _Exchange(Exchange):
         self.discard()
         self._rewind()
         timer, timeout = self._plan_time(command)
+        answer = None
         token = TIMER.set(timer)
         try:
             response = self._send(self._sign(signed) if signed else self._request, timeout=timeout)
@@ -253,6 +259,8 @@ class _Exchange(Exchange):
             # requests follows a redirect even if its body is broken.
             if not self._call.is_streamed and not response.is_redirect:
                 response.content  # noqa: B018 - a body that breaks off fails the attempt
+            if should_read(self._call.contract, response.status_code, response.headers):
+                answer = read_ahead(response) if self._call.is_streamed else Answer(body=response.content)
         except ContentDecodingError as error:
             self.error = error
             if self.response is None:
@@ -260,12 +268,13 @@ class _Exchange(Exchange):
             self.response.close()
         except _NETWORK_ERRORS as error:
             self.discard()
+            self._call.body = None
             return self._fail(error, timer)
         finally:
             TIMER.reset(token)
             self._call.own_timeout_s = timer.caller_read_s
         assert self.response is not None
-        return read_answer(self.response.status_code, self.response.headers)
+        return read_answer(self.response.status_code, self.response.headers, answer)
 
     def discard(self) -> None:
         if self.response is not None and self.response.raw is not None:

@@ -3,10 +3,12 @@
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
+import anyio
 import httpx
 
 from .body_progress import BodyProgress
 from .errors import OutOfTime
+from .graphql_calls.answers import Answer
 from .httpx_library import Library
 
 
@@ -51,4 +53,49 @@ class AsyncWatchedStream(_Watch, httpx.AsyncByteStream):
 
     async def aclose(self) -> None:
         self._body.close()
+        await self._stream.aclose()
+
+
+class ReadAhead(httpx.SyncByteStream):
+    """A body whose beginning the SDK reads before the caller does."""
+
+    def __init__(self, stream: Any, answer: Answer) -> None:
+        self._stream, self._rest, self._answer = stream, iter(stream), answer
+
+    def fill_answer(self) -> None:
+        try:
+            while self._answer.needs_more and (part := next(self._rest, None)) is not None:
+                self._answer.add(part)
+        except BaseException:
+            self.close()
+            raise
+
+    def __iter__(self) -> Iterator[bytes]:
+        yield from self._answer.parts
+        yield from self._rest
+
+    def close(self) -> None:
+        self._stream.close()
+
+
+class AsyncReadAhead(httpx.AsyncByteStream):
+    def __init__(self, stream: Any, answer: Answer) -> None:
+        self._stream, self._rest, self._answer = stream, aiter(stream), answer
+
+    async def fill_answer(self) -> None:
+        try:
+            while self._answer.needs_more and (part := await anext(self._rest, None)) is not None:
+                self._answer.add(part)
+        except BaseException:
+            with anyio.CancelScope(shield=True):
+                await self.aclose()
+            raise
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        for part in self._answer.parts:
+            yield part
+        async for part in self._rest:
+            yield part
+
+    async def aclose(self) -> None:
         await self._stream.aclose()

@@ -15,9 +15,23 @@ import httpx
 
 from . import retry_after, spans, trace
 from .call_state import CallState, get_origin
-from .calls import SAFE, Answered, Command, Failed, RequestTraits, Result, Send, Verdict, Wait, converse
+from .calls import (
+    SAFE,
+    Answered,
+    Command,
+    ErrorsWithoutData,
+    Failed,
+    RequestTraits,
+    Result,
+    Send,
+    Verdict,
+    Wait,
+    converse,
+)
 from .credentials import Credentials
 from .errors import CircuitOpen, LimitReached, OutOfTime
+from .graphql_calls.answers import Answer
+from .graphql_calls.selection import Selector
 from .line import Line
 from .modes import Mode
 from .operations import select_operation
@@ -54,6 +68,10 @@ class Exchange:
     error: Exception | None = None
     """The library's own error, if the last attempt had one."""
 
+    def get_body(self) -> object:
+        """Return the request's body: as bytes or text if the caller gave it so, and nothing true if there is none."""
+        raise NotImplementedError
+
     def has_same_body(self) -> bool:
         """Whether another attempt would send the bytes of the first."""
         return True
@@ -83,6 +101,7 @@ class Policy:
         self._key = '"{}"' if quoted_keys else "{}"
         self._has_warned_of_origin = False
         self._detector = RetryDetector()
+        self._graphql_selector: Selector | None = None
 
     def __deepcopy__(self, memo: object) -> "Policy":
         """A copy of a client shares the circuit breaker and the limits."""
@@ -171,7 +190,7 @@ class Policy:
         self, call: CallState, exchange: Exchange, *, can_refresh: bool
     ) -> Generator[Command, Result, Verdict]:
         if call.contract is None:
-            call.contract = select_operation(self.rules.begin_call(), call.base_url, exchange.method, exchange.url)
+            call.contract = self._select_settings(call, exchange)
         contract = call.contract
         call.last_result, call.is_redirected = None, False
         line = self.rules.line
@@ -211,6 +230,14 @@ class Policy:
         if exchange.error is not None and (self.is_full or verdict.attempts > 1):
             exchange.error.add_note(f"{contract.name}: {verdict.attempts} attempts; stopped by: {verdict.stopped_by}")
         return verdict
+
+    def _select_settings(self, call: CallState, exchange: Exchange) -> Contract:
+        contract, selector = self.rules.begin_call(), self._graphql_selector
+        if contract.graphql_operations is None:
+            return select_operation(contract, call.base_url, exchange.method, exchange.url)
+        if selector is None or selector.contract is not contract:
+            selector = self._graphql_selector = Selector(contract)
+        return selector.select_settings(exchange.method, str(exchange.url), exchange.get_body())
 
     def _select_credentials(self, call: CallState, exchange: Exchange) -> Credentials | None:
         if self._credentials is None:
@@ -256,7 +283,9 @@ async def sleep_async(wait: Wait) -> None:
         await asyncio.wait([asyncio.wrap_future(wait.turn, loop=loop)], timeout=wait.seconds)
 
 
-def read_answer(status: int, headers: Any) -> Answered:
+def read_answer(status: int, headers: Any, graphql_answer: Answer | None = None) -> Answered:
+    if graphql_answer and graphql_answer.has_only_errors():
+        return ErrorsWithoutData(status)
     if status < 300 or "Retry-After" not in headers:
         return Answered(status)
     return Answered(status, retry_after.seconds(headers["Retry-After"], datetime.now(UTC)))

@@ -13,7 +13,8 @@ from .body_progress import BodyProgress
 from .call_state import CALL, CallState
 from .calls import Answered, Failed, Send, Verdict
 from .errors import OutOfTime
-from .httpx_body import AsyncWatchedStream, WatchedStream
+from .graphql_calls.answers import Answer, should_read
+from .httpx_body import AsyncReadAhead, AsyncWatchedStream, ReadAhead, WatchedStream
 from .httpx_library import HTTPX_LIBRARY, Library
 from .policy import Exchange, Policy, read_answer
 from .routes import Router
@@ -113,6 +114,9 @@ class _Exchange(Exchange):
         self.is_in_memory = isinstance(request.stream, self._httpx.ByteStream)
         self.keeps_body = self.is_in_memory or policy.keeps_body(self.call.base_url, self.method, self.url)
 
+    def get_body(self) -> object:
+        return self._request.content if self.is_in_memory else self.body
+
     def has_same_body(self) -> bool:
         return self.keeps_body
 
@@ -179,6 +183,12 @@ class _Exchange(Exchange):
         ends_at = self._command.total_ends_at
         response.stream = self._library.build_stream(deadline, response.stream, ends_at, self._library)
 
+    def _begin_answer(self, response: httpx.Response) -> Answer | None:
+        if not should_read(self.call.contract, response.status_code, response.headers):
+            return None
+        body = b"" if self.call.is_streamed else b"".join(response.stream)  # type: ignore[arg-type]
+        return Answer(response.headers.get("Content-Encoding", ""), body)
+
     def _watch_body(self, response: httpx.Response, watch: type[WatchedStream | AsyncWatchedStream]) -> None:
         if self.call.is_streamed and not response.is_closed:
             self.call.body = BodyProgress()
@@ -217,6 +227,10 @@ class _SyncExchange(_Exchange):
                 response = _attach_body(response, body, self._library)
             elif self.call.has_total_time:
                 self._end_body_in_time(response, _Deadline)
+            answer = self._begin_answer(response)
+            if answer and self.call.is_streamed:
+                response.stream = stream = self._library.build_stream(ReadAhead, response.stream, answer)
+                stream.fill_answer()
             self._watch_body(response, WatchedStream)
         except (self._httpx.UnsupportedProtocol, self._httpx.LocalProtocolError):
             raise
@@ -226,7 +240,7 @@ class _SyncExchange(_Exchange):
             ENDS_AT.reset(token)
             self._restore_trace()
         self.response = response
-        return read_answer(response.status_code, response.headers)
+        return read_answer(response.status_code, response.headers, answer)
 
     def discard(self) -> None:
         if self.response is not None:
@@ -267,9 +281,13 @@ class _AsyncExchange(_Exchange):
                     response = _attach_body(response, await _read_body(response.stream), self._library)
                 elif self.call.has_total_time:
                     self._end_body_in_time(response, _AsyncDeadline)
+                answer = self._begin_answer(response)
+                if answer and self.call.is_streamed:
+                    response.stream = stream = self._library.build_stream(AsyncReadAhead, response.stream, answer)
+                    await stream.fill_answer()
                 self._watch_body(response, AsyncWatchedStream)
                 self.response = response
-                return read_answer(response.status_code, response.headers)
+                return read_answer(response.status_code, response.headers, answer)
         except (self._httpx.UnsupportedProtocol, self._httpx.LocalProtocolError):
             raise
         except self._httpx.TransportError as error:

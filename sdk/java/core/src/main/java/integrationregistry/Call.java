@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import integrationregistry.Contract.ErrorAction;
+import integrationregistry.internal.GraphqlAnswer;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -42,6 +43,8 @@ final class Call<T> implements AutoCloseable {
   BooleanSupplier transportRedirectCheck;
   /** Aborts the last attempt in another client's blocking transport. */
   Runnable abortTransport = () -> {};
+  /** Whether the last attempt's answer had GraphQL errors and no data. */
+  volatile BooleanSupplier graphqlErrorCheck = () -> false;
 
   private final HttpClient client;
   /** Null unless the call's operation states whether it is idempotent. */
@@ -180,6 +183,7 @@ final class Call<T> implements AutoCloseable {
 
   CompletableFuture<HttpResponse<T>> sendAttempt(Transport<T> transport) {
     transportRedirectCheck = transport::mayBeRedirected;
+    graphqlErrorCheck = transport::hasOnlyErrors;
     return TransportAttempt.start(transport, startAttempt(), this);
   }
 
@@ -206,6 +210,11 @@ final class Call<T> implements AutoCloseable {
       boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
       BodySubscriber<T> subscriber =
           isSkipped ? BodySubscribers.replacing(null) : new WatchedSubscriber<>(handler, info, attemptBody);
+      if (contract.readsGraphql()) {
+        var answer = new GraphqlAnswer(info.statusCode(), info.headers());
+        graphqlErrorCheck = answer::hasOnlyErrors;
+        subscriber = answer.needsMore() ? new ReadAheadSubscriber<>(subscriber, answer) : subscriber;
+      }
       return contract.timeouts().limitsBody() ? new BoundedBody<>(subscriber, endsAt, Long.MAX_VALUE) : subscriber;
     };
   }
@@ -214,7 +223,8 @@ final class Call<T> implements AutoCloseable {
     response = newResponse;
     int status = newResponse.statusCode();
     ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
-    progress.endAttempt(status >= 500 || action == ErrorAction.FAIL_FAST, false);
+    boolean hasOnlyErrors = contract.readsGraphql() && graphqlErrorCheck.getAsBoolean();
+    progress.endAttempt(status >= 500 || hasOnlyErrors || action == ErrorAction.FAIL_FAST, false);
     if (redirects.shouldFollow(status, newResponse.headers())) {
       follow(newResponse);
       return;
@@ -302,7 +312,7 @@ final class Call<T> implements AutoCloseable {
       if (!canResend()) {
         throw new RedirectException(redirect.statusCode(), "the request's body can't be sent again");
       }
-      isRepeatable |= SAFE_METHODS.contains(request.method());
+      isRepeatable |= SAFE_METHODS.contains(request.method()) && !contract.readsGraphql();
       progress.restartAttempts();
     } catch (RedirectException e) {
       error = e;

@@ -9,9 +9,12 @@ import feign.Retryer;
 import integrationregistry.internal.AttemptHandle;
 import integrationregistry.internal.FeignHooks;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -19,9 +22,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
+import java.util.regex.Pattern;
 
 /** Applies live settings around the client that Feign already has. Its URL, redirects and load balancer stay. */
 public final class LiveFeignCapability implements Capability {
+  private static final Pattern UNESCAPED = Pattern.compile("[^\\w&=+%]|%(?!\\p{XDigit}{2})");
+
   private final LiveHttpClient client;
   private final boolean isIdle;
   private final Map<RequestTemplate, Long> retryDeadlines = Collections.synchronizedMap(new WeakHashMap<>());
@@ -51,12 +57,21 @@ public final class LiveFeignCapability implements Capability {
     return isIdle ? own : new TimedRetryer(own, request -> client.findTotal(describe(request)), retryDeadlines);
   }
 
-  private static HttpRequest describe(Request request) {
-    // The settings don't depend on the query, which may have characters that a URI refuses.
-    URI uri = URI.create(request.url().split("\\?", 2)[0]);
+  private HttpRequest describe(Request request) {
+    // The query may have characters that a URI refuses. Only GraphQL's settings depend on it.
+    String[] parts = request.url().split("\\?", 2);
+    boolean readsGraphql = client.readsGraphql();
+    URI uri = URI.create(readsGraphql && parts.length == 2 ? parts[0] + "?" + escapeQuery(parts[1]) : parts[0]);
     HttpRequest.Builder description = ForeignRequests.describe(request.httpMethod().name(), uri);
     request.headers().forEach((name, values) -> ForeignRequests.addHeader(description, name, values));
+    if (readsGraphql && request.body() != null) {
+      description.method(request.httpMethod().name(), HttpRequest.BodyPublishers.ofByteArray(request.body()));
+    }
     return description.build();
+  }
+
+  private static String escapeQuery(String query) {
+    return UNESCAPED.matcher(query).replaceAll(match -> URLEncoder.encode(match.group(), StandardCharsets.UTF_8));
   }
 
   private Response execute(StreamedCall<Response> call, Client transport, Request request, Request.Options options)
@@ -68,13 +83,23 @@ public final class LiveFeignCapability implements Capability {
         AttemptHandle.current().checkRedirectsWith(options::isFollowRedirects); // unless a hook knows better
         return transport.execute(buildAttempt(request, attempt), options);
       });
-      return new Transport.Reply<>(answer.status(), convertHeaders(answer), answer);
+      return readAhead(call, answer);
     });
     if (response.body() == null || response.body().isRepeatable()) {
       call.end(null);
       return response;
     }
     return response.toBuilder().body(call.watch(response.body().asInputStream()), response.body().length()).build();
+  }
+
+  private static Transport.Reply<Response> readAhead(StreamedCall<Response> call, Response answer) throws IOException {
+    var reply = new Transport.Reply<>(answer.status(), convertHeaders(answer), answer);
+    Response.Body body = answer.body();
+    InputStream whole = body == null ? null : call.readAhead(reply, body::asInputStream);
+    if (whole == null || body.isRepeatable()) {
+      return reply;
+    }
+    return new Transport.Reply<>(reply.status(), reply.headers(), answer.toBuilder().body(whole, body.length()).build());
   }
 
   private static Request buildAttempt(Request original, HttpRequest attempt) {

@@ -106,8 +106,18 @@ public final class LiveHttpClient extends HttpClient {
 
   /** Returns whether there is a base URL or a current endpoint for {@link #uri}. */
   public boolean hasEndpoint() {
-    Contract contract = integration.hasSettings() ? integration.settings().contracts().get(gate.contract) : null;
+    Contract contract = findContract();
     return baseUrl != null || (contract != null && contract.endpoint() != null);
+  }
+
+  /** Returns whether "Retry queries, never mutations" is signed, so that an adapter must show each request's body. */
+  public boolean readsGraphql() {
+    Contract contract = findContract();
+    return contract != null && contract.readsGraphql() && mode() != Mode.OFF;
+  }
+
+  private Contract findContract() {
+    return integration.hasSettings() ? integration.settings().contracts().get(gate.contract) : null;
   }
 
   private boolean sendsDirectly() {

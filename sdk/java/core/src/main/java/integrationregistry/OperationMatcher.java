@@ -24,6 +24,9 @@ final class OperationMatcher {
 
   /** Returns the best match under any base URL. A write only gets the repeats that all matches allow. */
   static Optional<Operation> select(Contract contract, HttpRequest request, String baseUrl) {
+    if (contract.readsGraphql()) {
+      return Optional.of(GraphqlRequests.selectSettings(contract, request));
+    }
     if (contract.operations().isEmpty()) {
       return Optional.empty();
     }
@@ -94,7 +97,7 @@ final class OperationMatcher {
   }
 
   /** Returns an operation that only carries the contract's settings. */
-  private static Operation createOrdinary(Contract contract) {
+  static Operation createOrdinary(Contract contract) {
     return new Operation(null, null, null, null, contract.retry(), contract.timeouts());
   }
 

@@ -37,6 +37,16 @@ final class RecordedBody implements BodyPublisher {
     return new RecordedBody(body);
   }
 
+  /** Returns no bytes unless the body is in memory. The JDK publishes such a body in the subscriber's thread. */
+  static byte[] copyFromMemory(BodyPublisher body) {
+    if (!IN_MEMORY.contains(body.getClass())) {
+      return new byte[0];
+    }
+    ByteBuffer copy = ByteBuffer.allocate((int) body.contentLength());
+    body.subscribe(new Copier(copy));
+    return copy.array();
+  }
+
   /** Returns whether another attempt would send the same bytes. */
   static boolean canResend(HttpRequest request) {
     return !(request.bodyPublisher().orElse(null) instanceof RecordedBody body) || body.canResend();
@@ -94,6 +104,24 @@ final class RecordedBody implements BodyPublisher {
 
   private synchronized void markEnd() {
     hasEnded = true;
+  }
+
+  private record Copier(ByteBuffer copy) implements Flow.Subscriber<ByteBuffer> {
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(ByteBuffer buffer) {
+      copy.put(buffer);
+    }
+
+    @Override
+    public void onError(Throwable error) {}
+
+    @Override
+    public void onComplete() {}
   }
 
   private final class Recorder implements Flow.Subscriber<ByteBuffer> {

@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import integrationregistry.internal.AttemptHandle;
+import integrationregistry.internal.GraphqlAnswer;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -148,6 +149,32 @@ public final class StreamedCall<T extends AutoCloseable> {
       if (hasHeaders.get()) {
         call.progress.receiveHeaders();
       }
+    }
+  }
+
+  /**
+   * Reads as much of an attempt's GraphQL answer as shows whether it has failed, and returns the whole body. Returns
+   * null if nothing had to be read. After an error, the reply is closed.
+   */
+  public InputStream readAhead(Transport.Reply<T> reply, Step<InputStream> openBody) throws IOException {
+    if (!call.contract.readsGraphql()) {
+      return null;
+    }
+    var answer = new GraphqlAnswer(reply.status(), reply.headers());
+    call.graphqlErrorCheck = answer::hasOnlyErrors;
+    if (!answer.needsMore()) {
+      return null;
+    }
+    Step<InputStream> read = () -> answer.readAhead(openBody.run());
+    try {
+      return timeLeft().isEmpty() ? read.run() : runOrAbort(() -> readAlone(read), this::measureNanosLeft);
+    } catch (IOException | RuntimeException e) {
+      Threads.WORKERS.execute(() -> closeAlone(() -> Blocking.discard(reply.content())));
+      // Reactor Netty reports a broken body as an unchecked exception.
+      if (e instanceof RuntimeException && e.getCause() instanceof IOException failure) {
+        throw failure;
+      }
+      throw e;
     }
   }
 

@@ -20,4 +20,9 @@ public interface Transport<T> {
   default boolean mayBeRedirected() {
     return false;
   }
+
+  /** Whether the last attempt's answer had status 200, GraphQL errors and no data. */
+  default boolean hasOnlyErrors() {
+    return false;
+  }
 }

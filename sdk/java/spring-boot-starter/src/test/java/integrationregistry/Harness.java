@@ -61,7 +61,7 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
-          + "deadlines warnings modes base_url "
+          + "deadlines warnings modes base_url graphql "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
   /** The harness whose call this thread makes. */
   private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
@@ -125,6 +125,8 @@ public final class Harness {
       case "stop" -> stop();
       case "call" -> call(command);
       case "call_together" -> callTogether(command);
+      case "clients" -> Map.of("names", HarnessClients.NAMES);
+      case "send" -> new HarnessClients(command).send(client);
       case "state" -> readState();
       case "process" -> process(command);
       case "skip" -> {

@@ -1,6 +1,7 @@
 package integrationregistry.spring;
 
 import integrationregistry.Transport;
+import integrationregistry.internal.GraphqlAnswer;
 import integrationregistry.internal.PrivateFields;
 import java.net.http.HttpRequest;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ import reactor.util.context.ContextView;
 
 /** Sends the attempts of one call through a WebClient's own connector, with the subscriber's context. */
 final class ConnectorTransport<T> implements Transport<T> {
-  private static final int MAX_FILTERS = 32;
+  static final int MAX_FILTERS = 32;
 
   /** The error of the last attempt as the connector gave it, or null. */
   volatile Throwable ownError;
@@ -24,11 +25,18 @@ final class ConnectorTransport<T> implements Transport<T> {
   private final ExchangeFunction next;
   private final ContextView context;
   private final Function<ClientResponse, Mono<Reply<T>>> read;
+  private final boolean readsGraphql;
+  private volatile GraphqlAnswer graphqlAnswer;
   private volatile boolean wasWritten;
   private volatile ClientResponse response;
 
   ConnectorTransport(
-      ClientRequest request, ExchangeFunction next, ContextView context, Function<ClientResponse, Mono<Reply<T>>> read) {
+      ClientRequest request,
+      ExchangeFunction next,
+      ContextView context,
+      boolean readsGraphql,
+      Function<ClientResponse, Mono<Reply<T>>> read) {
+    this.readsGraphql = readsGraphql;
     this.request = request;
     this.next = next;
     this.context = context;
@@ -45,12 +53,23 @@ final class ConnectorTransport<T> implements Transport<T> {
           response = answer;
           onHeaders.run();
         })
-        .flatMap(read)
+        .flatMap(readsGraphql ? this::readGraphql : read)
         .single()
         .doOnError(error -> ownError = error)
         .onErrorMap(LiveFilter::unwrapNetworkError)
         .contextWrite(context)
         .toFuture();
+  }
+
+  private Mono<Reply<T>> readGraphql(ClientResponse answer) {
+    var headers = Requests.convertHeaders(answer.headers().asHttpHeaders());
+    graphqlAnswer = new GraphqlAnswer(answer.statusCode().value(), headers);
+    return GraphqlBodies.readAhead(answer, graphqlAnswer).flatMap(read);
+  }
+
+  @Override
+  public boolean hasOnlyErrors() {
+    return graphqlAnswer != null && graphqlAnswer.hasOnlyErrors();
   }
 
   /** It watches the body, which a load balancer's filter keeps when it builds a request of its own. */

@@ -40,13 +40,21 @@ public final class LiveConnector implements ClientHttpConnector {
   public Mono<ClientHttpResponse> connect(
       HttpMethod method, URI uri, Function<? super ClientHttpRequest, Mono<Void>> writeRequest) {
     return Mono.defer(() -> {
-      if (client.mode() != Mode.FULL) {
+      if (client.mode() != Mode.FULL && !client.readsGraphql()) {
         return stream(method, Requests.resolve(client, uri), writeRequest);
       }
       var request = new BufferedRequest(method, Requests.resolve(client, uri));
-      var sending = Mono.fromFuture(() -> client.sendAsync(request.build(), BodyHandlers.ofByteArray()));
-      return writeRequest.apply(request).then(sending).map(Response::new);
+      return writeRequest.apply(request).then(Mono.defer(() -> send(request)));
     });
+  }
+
+  private Mono<ClientHttpResponse> send(BufferedRequest request) {
+    if (client.mode() == Mode.FULL) {
+      return Mono.fromFuture(client.sendAsync(request.build(), BodyHandlers.ofByteArray()))
+          .map(response -> new Response(response, Buffers.wrap(response.body())));
+    }
+    return Mono.fromFuture(client.sendAsync(request.build(), BodyHandlers.ofPublisher()))
+        .map(response -> new Response(response, Buffers.stream(response.body())));
   }
 
   /** Spring's connector doesn't tell the JDK's client that a body was cancelled. */
@@ -62,7 +70,7 @@ public final class LiveConnector implements ClientHttpConnector {
     });
   }
 
-  private record Response(HttpResponse<byte[]> response) implements ClientHttpResponse {
+  private record Response(HttpResponse<?> response, Flux<DataBuffer> body) implements ClientHttpResponse {
     @Override
     public HttpStatusCode getStatusCode() {
       return HttpStatusCode.valueOf(response.statusCode());
@@ -84,7 +92,7 @@ public final class LiveConnector implements ClientHttpConnector {
 
     @Override
     public Flux<DataBuffer> getBody() {
-      return Buffers.wrap(response.body());
+      return body;
     }
 
     private static ResponseCookie convertCookie(HttpCookie cookie) {

@@ -65,14 +65,26 @@ public final class LiveFilter implements ExchangeFilterFunction {
     if (client.isIdle()) {
       return next.exchange(request);
     }
+    if (!client.readsGraphql()) {
+      return send(request, null, next);
+    }
+    return GraphqlBodies.encode(request, next)
+        .flatMap(encoded -> send(request, encoded, next))
+        .switchIfEmpty(send(request, null, next));
+  }
+
+  /** {@code encoded} is null unless the SDK is to read the body. */
+  private Mono<ClientResponse> send(ClientRequest request, BufferedRequest encoded, ExchangeFunction next) {
     if (client.mode() != Mode.FULL) {
-      return Mono.deferContextual(context -> new StreamedExchange(client, request).send(next, context));
+      return Mono.deferContextual(context -> new StreamedExchange(client, request, encoded).send(next, context));
     }
     Mono<HttpResponse<ClientResponse>> call = Mono.deferContextual(context -> {
       URI uri = Requests.resolve(client, request.url());
-      ClientRequest repeatable = ClientRequest.from(request).url(uri).body(new RepeatableBody(request)).build();
-      var transport = new ConnectorTransport<>(repeatable, next, context, LiveFilter::read);
-      return Mono.fromFuture(client.sendThrough(transport, Requests.describe(request.method(), uri, request.headers())));
+      ClientRequest repeatable = ClientRequest.from(request).url(uri).body(new RepeatableBody(request, encoded)).build();
+      var transport = new ConnectorTransport<>(repeatable, next, context, client.readsGraphql(), LiveFilter::read);
+      byte[] body = encoded == null ? null : encoded.getBody();
+      HttpRequest description = Requests.describe(request.method(), uri, request.headers(), body);
+      return Mono.fromFuture(client.sendThrough(transport, description));
     });
     return call.map(HttpResponse::body).onErrorMap(
         error -> error instanceof IOException || error instanceof NoSettingsException,

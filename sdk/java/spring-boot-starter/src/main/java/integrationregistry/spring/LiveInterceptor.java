@@ -8,10 +8,12 @@ import integrationregistry.Redirects;
 import integrationregistry.StreamedCall;
 import integrationregistry.Transport;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpHeaders;
@@ -99,18 +101,22 @@ public final class LiveInterceptor implements ClientHttpRequestInterceptor {
     StreamedCall<ClientHttpResponse> call;
     try {
       URI uri = isFullMode ? Requests.resolve(client, request.getURI()) : Requests.tryResolve(client, request.getURI());
-      call = Requests.createCall(client, request.getMethod(), uri, request.getHeaders());
+      call = Requests.createCall(client, request.getMethod(), uri, request.getHeaders(), client.readsGraphql() ? body : null);
     } catch (NoSettingsException e) {
       throw new IOException(e.getMessage(), e);
     }
     var chain = prependInnerInterceptors(new TimedExecution(execution, call, isFullMode, () -> onLaterInterceptor(call)));
+    var begunBody = new AtomicReference<InputStream>();
     ClientHttpResponse response = call.send(attempt -> {
       byte[] attemptBody = Requests.keepsBody(attempt, request.getMethod()) ? body : new byte[0];
       ClientHttpResponse answer = chain.execute(new AttemptRequest(request, attempt), attemptBody);
-      return new Transport.Reply<>(answer.getStatusCode().value(), Requests.convertHeaders(answer.getHeaders()), answer);
+      var headers = Requests.convertHeaders(answer.getHeaders());
+      var reply = new Transport.Reply<>(answer.getStatusCode().value(), headers, answer);
+      begunBody.set(call.readAhead(reply, answer::getBody));
+      return reply;
     });
     if (!isFullMode) {
-      return new StreamedResponse(response, call);
+      return new StreamedResponse(response, call, begunBody.get());
     }
     call.end(null);
     return response;

@@ -23,7 +23,7 @@ import org.springframework.http.client.JdkClientHttpRequestFactory;
  * Sends Spring's requests through a {@link LiveHttpClient}. Relative URIs are resolved against the current endpoint.
  * Bodies are kept in memory, so that a request can be repeated. Spring takes a redirect for a success, so redirects
  * are {@link Redirects#SAME_ORIGIN} unless the client has chosen otherwise. All that is the mode full: in the others,
- * it is Spring's own factory for the JDK's client.
+ * it is Spring's own factory for the JDK's client, unless a GraphQL request must be read.
  */
 public final class LiveRequestFactory implements ClientHttpRequestFactory {
   private final LiveHttpClient client;
@@ -41,7 +41,7 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
   @Override
   public ClientHttpRequest createRequest(URI uri, HttpMethod method) {
     URI target = Requests.tryResolve(client, uri);
-    if (streamingFactory == null || !target.isAbsolute()) {
+    if (streamingFactory == null || !target.isAbsolute() || client.readsGraphql()) {
       return new Request(target, method);
     }
     try {
@@ -80,9 +80,13 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
     protected ClientHttpResponse executeInternal(HttpHeaders headers) throws IOException {
       try {
         var request = Requests.build(method, Requests.resolve(client, uri), headers, body.toByteArray());
+        if (streamingFactory != null) {
+          var begun = client.send(request, BodyHandlers.ofInputStream());
+          return new PlainResponse(begun.statusCode(), Requests.copyHeaders(begun), begun.body());
+        }
         var response = client.send(request, BodyHandlers.ofByteArray());
         var responseBody = new ByteArrayInputStream(response.body());
-        return new BufferedResponse(response.statusCode(), Requests.copyHeaders(response), responseBody);
+        return new PlainResponse(response.statusCode(), Requests.copyHeaders(response), responseBody);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the request was interrupted");

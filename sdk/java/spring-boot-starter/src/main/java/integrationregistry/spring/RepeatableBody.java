@@ -12,8 +12,10 @@ final class RepeatableBody implements BodyInserter<Object, ClientHttpRequest> {
   private final ClientRequest request;
   private Mono<BufferedRequest> encoding;
 
-  RepeatableBody(ClientRequest request) {
+  /** {@code encoded} is null unless the body has been encoded already. */
+  RepeatableBody(ClientRequest request, BufferedRequest encoded) {
     this.request = request;
+    encoding = encoded == null ? null : Mono.just(encoded);
   }
 
   @Override

@@ -32,18 +32,21 @@ final class Requests {
   }
 
   static <T extends AutoCloseable> StreamedCall<T> createCall(
-      LiveHttpClient client, HttpMethod method, URI uri, HttpHeaders headers) {
-    StreamedCall<T> call = client.newStreamedCall(describe(method, uri, headers));
+      LiveHttpClient client, HttpMethod method, URI uri, HttpHeaders headers, byte[] body) {
+    StreamedCall<T> call = client.newStreamedCall(describe(method, uri, headers, body));
     if (!uri.isAbsolute()) {
       call.markAddressMissing();
     }
     return call;
   }
 
-  /** Describes a request that Spring's own transport sends. */
-  static HttpRequest describe(HttpMethod method, URI uri, HttpHeaders headers) {
+  /** Describes a request that Spring's own transport sends. The body is null unless the SDK is to read it. */
+  static HttpRequest describe(HttpMethod method, URI uri, HttpHeaders headers, byte[] body) {
     HttpRequest.Builder request = ForeignRequests.describe(method.name(), uri);
     headers.forEach((name, values) -> ForeignRequests.addHeader(request, name, values));
+    if (body != null) {
+      request.method(method.name(), BodyPublishers.ofByteArray(body));
+    }
     return request.build();
   }
 

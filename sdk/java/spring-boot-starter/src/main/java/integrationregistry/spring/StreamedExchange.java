@@ -23,6 +23,7 @@ final class StreamedExchange {
 
   private final StreamedCall<Answer> call;
   private final ClientRequest request;
+  private final boolean readsGraphql;
 
   private record Answer(ClientResponse response) implements AutoCloseable {
     @Override
@@ -32,18 +33,21 @@ final class StreamedExchange {
     }
   }
 
-  StreamedExchange(LiveHttpClient client, ClientRequest original) {
+  StreamedExchange(LiveHttpClient client, ClientRequest original, BufferedRequest encoded) {
+    readsGraphql = client.readsGraphql();
     URI uri = Requests.tryResolve(client, original.url());
-    call = Requests.createCall(client, original.method(), uri, original.headers());
+    byte[] body = encoded == null ? null : encoded.getBody();
+    call = Requests.createCall(client, original.method(), uri, original.headers(), body);
     ClientRequest.Builder copy = ClientRequest.from(original).url(uri);
-    if (call.mayResend()) {
-      copy.body(new RepeatableBody(original));
+    if (call.mayResend() || encoded != null) {
+      copy.body(new RepeatableBody(original, encoded));
     }
     request = copy.build();
   }
 
   Mono<ClientResponse> send(ExchangeFunction next, ContextView context) {
-    var transport = new ConnectorTransport<>(request, next, context, response -> Mono.just(createReply(response)));
+    var transport =
+        new ConnectorTransport<>(request, next, context, readsGraphql, response -> Mono.just(createReply(response)));
     return Mono.fromFuture(call.sendAsync(transport))
         .map(reply -> reply.body().response())
         .map(response -> response.mutate().body(body -> watch(body, response)).build())

@@ -13,12 +13,15 @@ import org.springframework.http.client.ClientHttpResponse;
 final class StreamedResponse implements ClientHttpResponse {
   private final ClientHttpResponse response;
   private final StreamedCall<?> call;
+  /** Null unless the SDK has read ahead in a body that can only be read once. */
+  private final InputStream begunBody;
   private InputStream source;
   private InputStream body;
 
-  StreamedResponse(ClientHttpResponse response, StreamedCall<?> call) {
+  StreamedResponse(ClientHttpResponse response, StreamedCall<?> call, InputStream begunBody) {
     this.response = response;
     this.call = call;
+    this.begunBody = begunBody instanceof ByteArrayInputStream ? null : begunBody;
   }
 
   @Override
@@ -39,7 +42,7 @@ final class StreamedResponse implements ClientHttpResponse {
   @Override
   public InputStream getBody() throws IOException {
     // A buffering request factory gives a new stream each time, so that a body can be read twice.
-    InputStream current = call.awaitBody(response::getBody);
+    InputStream current = begunBody != null ? begunBody : call.awaitBody(response::getBody);
     if (current != source && (body == null || current instanceof ByteArrayInputStream)) {
       source = current;
       body = call.watch(current);

@@ -102,6 +102,6 @@ record TimedExecution(
     if (isUrlConnection && hasBody && body.length < headers.getContentLength()) {
       throw new EOFException("the response ended after " + body.length + " bytes");
     }
-    return new BufferedResponse(status, headers, new ByteArrayInputStream(body));
+    return new PlainResponse(status, headers, new ByteArrayInputStream(body));
   }
 }

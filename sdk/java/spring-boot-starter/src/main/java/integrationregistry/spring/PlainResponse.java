@@ -1,13 +1,15 @@
 package integrationregistry.spring;
 
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.ClientHttpResponse;
 
-/** A response whose body is in memory. */
-record BufferedResponse(int status, HttpHeaders headers, InputStream body) implements ClientHttpResponse {
+/** A response made of a status, headers and a body. */
+record PlainResponse(int status, HttpHeaders headers, InputStream body) implements ClientHttpResponse {
   @Override
   public HttpStatusCode getStatusCode() {
     return HttpStatusCode.valueOf(status);
@@ -29,5 +31,11 @@ record BufferedResponse(int status, HttpHeaders headers, InputStream body) imple
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    try {
+      body.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 }

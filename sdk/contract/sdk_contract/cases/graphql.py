@@ -1,0 +1,238 @@
+"""Cases for "Retry queries, never mutations". Each runs through every client that the harness names."""
+
+import base64
+import gzip
+import itertools
+import json
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from ..bench import PATIENCE_S, Bench, case_per_variant
+from ..provider import Reply
+
+MAX_REQUEST_BYTES = 65_536
+QUERY, MUTATION = "{ payment }", "mutation { pay }"
+BOTH = "query Read { payment } mutation Write { pay }"
+HASH = {"persistedQuery": {"version": 1, "sha256Hash": "ab" * 32}}
+ERRORS = b'{"errors": [{"message": "down"}]}'
+DATA = b'{"data": {"payment": "paid"}}'
+
+
+def build_retry(max_retries: int) -> dict[str, Any]:
+    return {"max_retries": max_retries, "retry_on_statuses": [503], "delays_ms": [0]}
+
+
+UNSIGNED = {"protocol": "graphql", "idempotent": False, "retry": build_retry(1), "timeouts": {"total_ms": 20_000}}
+OPERATIONS = [
+    {"type": "query", "root_field": "report", "retry": build_retry(2)},
+    {"type": "query", "operation_name": "Pasted", "retry": build_retry(3)},
+    {"type": "query", "root_field": "ticket", "idempotent": False, "retry": build_retry(2)},
+    {"root_field": "pay", "operation_name": "Write", "idempotent": True, "retry": build_retry(2)},
+]
+SIGNED = UNSIGNED | {"graphql": {"retries_only_queries": True, "operations": OPERATIONS}}
+
+
+@dataclass(frozen=True)
+class Request:
+    body: bytes = b""
+    method: str = "POST"
+    parameters: str = ""
+
+
+def post(query: object, **fields: object) -> Request:
+    return Request(json.dumps({"query": query, **fields}).encode())
+
+
+def get(**parameters: str) -> Request:
+    return Request(method="GET", parameters=urlencode(parameters, quote_via=quote))
+
+
+def batch(*queries: str) -> Request:
+    return Request(json.dumps([{"query": query} for query in queries]).encode())
+
+
+def pad_query(size: int) -> Request:
+    template = '{ payment(id: "%s") }'
+    return post(template % ("x" * (size - len(post(template % "").body))))
+
+
+TRANSPORTED = {
+    "a query": (post(QUERY), 2),
+    "a mutation": (post(MUTATION), 1),
+    "a query with settings": (post("{ report }"), 3),
+    "a query by GET": (get(query="{ report }"), 3),
+    "a mutation by GET": (get(query=MUTATION), 1),
+    "another operation in the URL": (Request(post(BOTH, operationName="Read").body, "POST", "operationName=Write"), 1),
+    "a compressed query": (Request(gzip.compress(post(QUERY).body)), 1),
+    "the largest query": (pad_query(MAX_REQUEST_BYTES), 2),
+    "a larger query": (pad_query(MAX_REQUEST_BYTES + 1), 1),
+}
+"""Requests that each client shows the SDK in its own way, and how often the provider must get them."""
+READ = {
+    "a subscription": (post("subscription { payment }"), 1),
+    "the query of two": (post(BOTH, operationName="Read"), 2),
+    "the mutation of two": (post(BOTH, operationName="Write"), 1),
+    "neither of two": (post(BOTH), 1),
+    "two of one name": (post("query A { payment } mutation A { pay }", operationName="A"), 1),
+    "no name": (post(QUERY, operationName=None, variables={"query": MUTATION}), 2),
+    "a name that is no text": (post(QUERY, operationName=0), 1),
+    "a pasted query": (post("query Pasted { report payment }"), 4),
+    "a mutation under its name": (post("mutation Pasted { report }"), 1),
+    "a query named like a field": (post("query report { report: payment }"), 2),
+    "a field that is never repeated": (post("{ payment ticket }"), 1),
+    "fragments in a circle": (post("{ ...A } fragment A on Query { report ...A }"), 3),
+    "a long block string": (post('{ payment(id: """' + 'x\\"""' * 5_000 + '""") }'), 2),
+    "an open brace": (post("{ payment"), 1),
+    "an open parenthesis": (post("{ payment } ("), 1),
+    "an open string": (post('{ payment(id: """a\\""") }'), 1),
+    "a doubtful end of a comment": (post("#\u2028mutation\n{ payment }"), 1),
+    "a schema": (post("type Query { payment }"), 1),
+    "a batch of queries": (batch(QUERY, "{ report }"), 2),
+    "a batch with a mutation": (batch(QUERY, MUTATION), 1),
+    "an empty batch": (batch(), 1),
+    "a bare hash": (post(None, extensions=HASH, operationName="Pasted"), 1),
+    "a bare hash by GET": (get(extensions=json.dumps(HASH)), 1),
+    "a hash with its query": (post(QUERY, extensions=HASH), 2),
+    "the ID of a stored document": (post(QUERY, documentId="7"), 1),
+    "the same name in the URL": (Request(post(BOTH, operationName="Read").body, "POST", "operationName=Read&key=1"), 2),
+    "a repeated parameter": (Request(b"", "GET", f"query={quote(MUTATION)}&query={quote(QUERY)}"), 1),
+    "a repeated key": (Request(b'{"query": "mutation { pay }", "quer\\u0079": "{ payment }"}'), 1),
+    "a key in capitals": (post(QUERY, Query=MUTATION), 1),
+    "two bodies": (Request(post(QUERY).body + post(MUTATION).body), 1),
+    "deep brackets": (Request(b"[" * 20_000), 1),
+    "a form": (Request(b'--b\r\nContent-Disposition: form-data; name="operations"\r\n\r\n' + post(QUERY).body), 1),
+    "another method": (Request(post(QUERY).body, "PUT"), 1),
+}
+FAILED_ANSWERS = (ERRORS, b'{"data": null, "errors": [{"message": "%s"}]}' % (b"x" * 300_000), b"[%s]" % ERRORS)
+OTHER_ANSWERS = (
+    DATA,
+    b'{"data": {"report": "%s"}}' % (b"x" * 300_000),
+    b'{"errors": [{"message": "no"}], "data": {"payment": null}}',
+    b'{"errors": [{"message": "PersistedQueryNotFound"}]}',
+    b'{"errors": []}',
+    b"[%s, %s]" % (ERRORS, DATA),
+    b"<html>",
+    b"",
+)
+
+
+@dataclass(frozen=True)
+class Client:
+    bench: Bench
+    name: str
+
+    def send(self, request: Request, reply: Reply, **details: Any) -> dict[str, Any]:
+        provider = self.bench.provider
+        provider.forget()
+        provider.default_reply = reply
+        url = f"{provider.url}/graphql?{request.parameters}".removesuffix("?")
+        body = base64.b64encode(request.body).decode()
+        return self.bench.harness.query("send", client=self.name, method=request.method, url=url, body=body, **details)
+
+    def count_attempts(self, request: Request, **details: Any) -> int:
+        assert self.send(request, Reply(503), **details).get("status") == 503, self.name
+        assert {received.body for received in self.bench.provider.seen} == {request.body}, self.name
+        return len(self.bench.provider.seen)
+
+    def require_attempts(self, requests: dict[str, tuple[Request, int]]) -> None:
+        for subject, (request, expected) in requests.items():
+            attempts = self.count_attempts(request)
+            assert attempts == expected, f"{self.name} sent {attempts} times: {subject}"
+
+    def require_unchanged(self, body: bytes, drip_s: float = 0) -> None:
+        answer = self.send(post(QUERY), Reply(body=body, drip_s=drip_s))
+        assert answer == {"status": 200, "body": body.decode()}, f"{self.name}, {body[:50]!r}: {str(answer)[:300]}"
+        assert len(self.bench.provider.seen) == 1, self.name
+
+
+def start_clients(bench: Bench, mode: str, contract: dict[str, Any] = SIGNED) -> list[Client]:
+    bench.publish(1, contract=contract)
+    bench.start(mode=mode, wait_s=PATIENCE_S)
+    return [Client(bench, name) for name in bench.harness.query("clients")["names"]]
+
+
+in_both_modes: Callable[[Callable[[Bench, str], None]], None] = case_per_variant(
+    "graphql", ("signed", "full"), "graphql", "modes"
+)
+
+
+@in_both_modes
+def only_what_is_certainly_a_query_is_repeated(bench: Bench, mode: str) -> None:
+    clients = start_clients(bench, mode)
+    clients[0].require_attempts(READ)
+    assert clients[0].count_attempts(post(QUERY), streams_request=True) == 1
+    for client in clients:
+        client.require_attempts(TRANSPORTED)
+
+
+@in_both_modes
+def errors_without_data_are_a_failed_call(bench: Bench, mode: str) -> None:
+    clients = start_clients(bench, mode)
+    for client in clients:
+        for body in FAILED_ANSWERS:
+            client.require_unchanged(body)
+        client.require_unchanged(ERRORS, drip_s=0.001)
+        client.send(post(MUTATION), Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(ERRORS)))
+    counters = bench.stop_and_read_counters()
+    assert counters["calls"] == counters["failures"] == len(clients) * (len(FAILED_ANSWERS) + 2), counters
+    assert "graphql" in bench.registry.features.split(", ")
+
+
+@in_both_modes
+def other_graphql_answers_are_no_failure(bench: Bench, mode: str) -> None:
+    clients = start_clients(bench, mode)
+    for client in clients:
+        for body in OTHER_ANSWERS:
+            client.require_unchanged(body)
+        client.require_unchanged(DATA, drip_s=0.001)
+    counters = bench.stop_and_read_counters()
+    assert (counters["calls"], counters["failures"]) == (len(clients) * (len(OTHER_ANSWERS) + 1), 0), counters
+
+
+@in_both_modes
+def errors_without_data_open_the_breaker(bench: Bench, mode: str) -> None:
+    breaker = {"consecutive_failures": len(bench.harness.query("clients")["names"]), "open_seconds": 60}
+    for client in start_clients(bench, mode, SIGNED | {"circuit_breaker": breaker}):
+        client.require_unchanged(ERRORS)
+    assert bench.call()["error"] == "circuit_open"
+
+
+@in_both_modes
+def a_graphql_answer_that_stalls_is_an_error(bench: Bench, mode: str) -> None:
+    clients = start_clients(bench, mode, SIGNED | {"timeouts": {"total_ms": 150}})
+    for client in clients:
+        assert "error" in client.send(post(QUERY), Reply(body=ERRORS, drip_s=2)), client.name
+    assert bench.stop_and_read_counters()["failures"] == len(clients)
+
+
+@in_both_modes
+def a_graphql_answer_that_breaks_off_ends_as_without_reading(bench: Bench, mode: str) -> None:
+    """Most clients raise an error. Java's HttpURLConnection returns what has arrived."""
+    replies = [Reply(body=body, truncate=True) for body in (ERRORS, DATA)]
+    calls = list(itertools.product(start_clients(bench, mode, UNSIGNED), replies))
+    bodies = [client.send(post(QUERY), reply).get("body") for client, reply in calls]
+    bench.change(2, contract=SIGNED)
+    for (client, reply), body in zip(calls, bodies, strict=True):
+        assert client.send(post(QUERY), reply).get("body") == body, client.name
+
+
+@case_per_variant("graphql", ("application/json", "multipart/mixed"), "graphql", "modes")
+def a_graphql_stream_is_not_held_back(bench: Bench, content_type: str) -> None:
+    """The whole body would take longer than the total time."""
+    body = (DATA if content_type == "application/json" else ERRORS) + b" " * 30_000
+    reply = Reply(headers={"Content-Type": content_type}, body=body, drip_s=0.001)
+    for client in start_clients(bench, "signed"):
+        if client.name.endswith("stream"):
+            answer = client.send(post(QUERY), reply, reads_one_part=True)
+            assert answer.get("body", "").startswith("{"), (client.name, answer)
+
+
+@in_both_modes
+def graphql_is_not_read_unless_that_is_signed(bench: Bench, mode: str) -> None:
+    for client in start_clients(bench, mode, UNSIGNED):
+        client.require_attempts({"POST": (post(QUERY), 1), "GET": (get(query=MUTATION), 2)})
+        client.require_unchanged(ERRORS)
+    counters = bench.stop_and_read_counters()
+    assert 3 * counters["failures"] == 2 * counters["calls"], counters

@@ -1,0 +1,112 @@
+package integrationregistry.internal;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.net.http.HttpHeaders;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
+
+/** Tells from the beginning of an answer with status 200 whether it has errors and no data. */
+public final class GraphqlAnswer {
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final int MAX_ANSWER_BYTES = 1_048_576;
+  private static final int START_BYTES = 64;
+  private static final int BLOCK_BYTES = 2_048;
+  private static final Pattern ENDLESS_TYPE = Pattern.compile("(?i)event-stream|multipart|ndjson|jsonl|json-seq");
+  private static final Pattern HAS_DATA_OR_IS_NO_JSON =
+      Pattern.compile("[\\s\\[]*(?:\\{\\s*\"data\"\\s*:\\s*\\{|[^\\s\\[{])");
+  /** The client then sends the whole query. As a failure, this would end each trial of a half-open breaker. */
+  private static final Pattern UNKNOWN_HASH = Pattern.compile("(?i)persisted_?query_?not_?(?:found|supported)");
+
+  private final ByteArrayOutputStream received = new ByteArrayOutputStream();
+  private volatile boolean needsMore;
+
+  public GraphqlAnswer(int status, HttpHeaders headers) {
+    needsMore = status == 200 && !ENDLESS_TYPE.matcher(headers.firstValue("Content-Type").orElse("")).find();
+  }
+
+  public boolean needsMore() {
+    return needsMore;
+  }
+
+  /** Copies what it needs, and leaves the buffer as it is. */
+  public void add(ByteBuffer buffer) {
+    for (ByteBuffer rest = buffer.duplicate(); needsMore && rest.hasRemaining(); ) {
+      byte[] block = new byte[Math.min(rest.remaining(), BLOCK_BYTES)];
+      rest.get(block);
+      boolean isStart = received.size() < BLOCK_BYTES;
+      received.writeBytes(block);
+      needsMore =
+          isStart ? !HAS_DATA_OR_IS_NO_JSON.matcher(decode(START_BYTES)).lookingAt() : received.size() <= MAX_ANSWER_BYTES;
+    }
+  }
+
+  /** Reads what it needs, and returns a stream that still has the whole body. */
+  public InputStream readAhead(InputStream body) throws IOException {
+    byte[] block = new byte[BLOCK_BYTES];
+    int count;
+    while (needsMore && (count = body.read(block)) >= 0) {
+      add(ByteBuffer.wrap(block, 0, count));
+    }
+    if (body instanceof ByteArrayInputStream) {
+      body.reset();
+      return body;
+    }
+    var whole = new PushbackInputStream(body, received.size() + 1) {
+      /** The JDK's method would wait for further bytes before it returns those that it has. */
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        int unread = buf == null ? 0 : buf.length - pos;
+        return super.read(target, offset, unread > 0 ? Math.min(length, unread) : length);
+      }
+    };
+    whole.unread(received.toByteArray());
+    return whole;
+  }
+
+  public boolean hasOnlyErrors() {
+    if (!needsMore) {
+      return false;
+    }
+    try {
+      JsonNode body = JSON.readTree(decode(MAX_ANSWER_BYTES));
+      Iterable<JsonNode> batch = body.isArray() ? body : List.of(body);
+      for (JsonNode answer : batch) {
+        JsonNode error = answer.path("errors").get(0);
+        if (answer.hasNonNull("data") || error == null || UNKNOWN_HASH.matcher(error.toString()).find()) {
+          return false;
+        }
+      }
+      return body.size() > 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private String decode(int maxBytes) {
+    try (InputStream body = decompress(received.toByteArray())) {
+      return new String(body.readNBytes(maxBytes), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return ""; // too little has arrived
+    }
+  }
+
+  /** The first byte tells, because some clients decompress a body and keep its Content-Encoding. */
+  private static InputStream decompress(byte[] body) throws IOException {
+    var stream = new ByteArrayInputStream(body);
+    return switch (body.length == 0 ? 0 : body[0]) {
+      case 0x1f -> new GZIPInputStream(stream);
+      case 0x78 -> new InflaterInputStream(stream);
+      default -> stream;
+    };
+  }
+}

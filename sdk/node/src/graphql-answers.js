@@ -1,0 +1,118 @@
+"use strict";
+
+/** Tells from the beginning of an answer with status 200 whether it has errors and no data. */
+/** @import { Contract } from "./api.js" */
+const { finished } = require("./builtins.js").stream;
+const { isAnyArrayBuffer } = require("./builtins.js").utilTypes;
+const { bufferResponse, replaceBody } = require("./response.js");
+
+const MAX_ANSWER_BYTES = 1_048_576;
+const START_BYTES = 64;
+const ENDLESS_TYPE = /event-stream|multipart|ndjson|jsonl|json-seq/i;
+const HAS_DATA_OR_IS_NO_JSON = /^[\s[]*(?:\{\s*"data"\s*:\s*\{|[^\s[{])/;
+// The client then sends the whole query. As a failure, this would end each trial of a half-open breaker.
+const UNKNOWN_HASH = /persisted_?query_?not_?(?:found|supported)/i;
+
+/** @param {Contract} contract @param {Response} response */
+function shouldRead(contract, response) {
+  if (!contract.graphqlOperations || response.status !== 200) return false;
+  const { headers } = response;
+  return !ENDLESS_TYPE.test(headers.get("content-type") ?? "") && headers.get("content-length") !== "0";
+}
+
+/** The bytes that have arrived. */
+class Answer {
+  /** @type {Uint8Array[]} */
+  chunks = [];
+  size = 0;
+  #start = "";
+
+  /** @param {Uint8Array} chunk */
+  add(chunk) {
+    if (this.size < START_BYTES) this.#start += Buffer.from(chunk.subarray(0, START_BYTES)).toString();
+    this.chunks.push(chunk);
+    this.size += chunk.length;
+    return this;
+  }
+
+  get needsMore() {
+    return this.size <= MAX_ANSWER_BYTES && !HAS_DATA_OR_IS_NO_JSON.test(this.#start);
+  }
+
+  get hasOnlyErrors() {
+    return this.needsMore && hasOnlyErrors(Buffer.concat(this.chunks).toString());
+  }
+}
+
+/** @param {any} body a whole one: bytes, text, or what an adapter of axios has parsed @returns {boolean} */
+function hasOnlyErrors(body) {
+  if (isAnyArrayBuffer(body)) body = new Uint8Array(body);
+  if (body?.subarray) return new Answer().add(body).hasOnlyErrors;
+  const isText = typeof body === "string";
+  if (isText && (body.length > MAX_ANSWER_BYTES || HAS_DATA_OR_IS_NO_JSON.test(body))) return false;
+  try {
+    const batch = [isText ? JSON.parse(body) : body].flat();
+    return batch.length > 0 && batch.every(hasFailed);
+  } catch {
+    return false;
+  }
+}
+
+/** @param {any} answer */
+function hasFailed({ data, errors }) {
+  return data == null && Array.isArray(errors) && errors.length > 0 && !UNKNOWN_HASH.test(JSON.stringify(errors[0]));
+}
+
+/** Reads ahead in a streamed body, and returns a response that still has all of it. @param {any} response */
+async function readAhead(response) {
+  const answer = new Answer();
+  if (!response.body?.getReader) {
+    if (response.body?.readable) await readAndUnshift(response.body, answer);
+    return { response, hasOnlyErrors: answer.hasOnlyErrors };
+  }
+  const reader = response.body.getReader();
+  const length = Number(response.headers.get("content-length"));
+  let hasEnded = false;
+  while (!hasEnded && (answer.needsMore || answer.size === length)) {
+    const { done, value } = await reader.read();
+    if (done) hasEnded = true;
+    else answer.add(value);
+  }
+  const { chunks, hasOnlyErrors } = answer;
+  if (hasEnded && !response.axiosResponse) {
+    return { response: bufferResponse(response, Buffer.concat(chunks)), hasOnlyErrors, isBuffered: true };
+  }
+  return { response: replaceBody(response, prependChunks(chunks, reader)), hasOnlyErrors };
+}
+
+/** @param {Uint8Array[]} chunks @param {ReadableStreamDefaultReader} reader */
+function prependChunks(chunks, reader) {
+  return new ReadableStream({
+    async pull(controller) {
+      const chunk = chunks.shift() ?? (await reader.read()).value;
+      if (chunk) controller.enqueue(chunk);
+      else controller.close();
+    },
+    cancel: (reason) => reader.cancel(reason),
+  });
+}
+
+/** A stream of Node.js takes bytes back until it has announced its end. @param {any} stream @param {Answer} answer */
+function readAndUnshift(stream, answer) {
+  return new Promise((resolve, reject) => {
+    const stopWatching = finished(stream, { writable: false }, (error) => (error ? reject(error) : resolve(undefined)));
+    stream.on("readable", function read() {
+      while (stream.readableLength) answer.add(Buffer.from(stream.read()));
+      if (answer.needsMore && !stream._readableState.ended) return stream.read(0);
+      stream.off("readable", read);
+      stopWatching();
+      stream.unshift(Buffer.concat(answer.chunks));
+      // Until then, the stream wouldn't flow for a new listener.
+      process.nextTick(resolve);
+    });
+  });
+}
+
+exports.shouldRead = shouldRead;
+exports.hasOnlyErrors = hasOnlyErrors;
+exports.readAhead = readAhead;

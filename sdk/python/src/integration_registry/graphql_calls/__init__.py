@@ -1,0 +1,1 @@
+"""Reads the requests and answers of a contract for which "Retry queries, never mutations" is signed."""

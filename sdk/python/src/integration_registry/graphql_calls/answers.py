@@ -1,0 +1,73 @@
+"""Tells from the beginning of an answer with status 200 whether it has errors and no data."""
+
+import json
+import re
+import zlib
+from typing import Any
+
+import httpx
+
+from ..settings import Contract
+
+MAX_ANSWER_BYTES = 1_048_576
+_START_BYTES = 64
+_ENDLESS_TYPE = re.compile("event-stream|multipart|ndjson|jsonl|json-seq", re.IGNORECASE)
+_HAS_DATA_OR_IS_NO_JSON = re.compile(rb'[\s\[]*(?:\{\s*"data"\s*:\s*\{|[^\s\[{])')
+# The client then sends the whole query. As a failure, this would end each trial of a half-open breaker.
+_UNKNOWN_HASH = re.compile("persisted_?query_?not_?(?:found|supported)", re.IGNORECASE)
+
+
+def should_read(contract: Contract | None, status: int, headers: Any) -> bool:
+    if contract is None or contract.graphql_operations is None or status != 200:
+        return False
+    return not _ENDLESS_TYPE.search(headers.get("Content-Type", ""))
+
+
+class Answer:
+    """The bytes that have arrived, in their `Content-Encoding`."""
+
+    def __init__(self, encoding: str = "", body: bytes = b"") -> None:
+        self._encoding = encoding.lower()
+        self.parts = [body] if body else []
+        self._size = len(body)
+        self._start = body[:1_024]
+
+    def add(self, part: bytes) -> None:
+        self.parts.append(part)
+        self._size += len(part)
+        self._start += part[: 1_024 - len(self._start)]
+
+    @property
+    def needs_more(self) -> bool:
+        if self._size > MAX_ANSWER_BYTES:
+            return False
+        if self._encoding not in ("", "identity", "gzip"):
+            return True
+        return not _HAS_DATA_OR_IS_NO_JSON.match(self._decode(self._start, _START_BYTES))
+
+    def has_only_errors(self) -> bool:
+        if not self.needs_more:
+            return False
+        body = self._decode(b"".join(self.parts), MAX_ANSWER_BYTES)
+        try:
+            answer = [] if _HAS_DATA_OR_IS_NO_JSON.match(body) else json.loads(body.decode(errors="replace"))
+        except (ValueError, RecursionError):
+            return False
+        return bool(answer) and all(map(_has_failed, answer if isinstance(answer, list) else [answer]))
+
+    def _decode(self, body: bytes, max_bytes: int) -> bytes:
+        try:
+            if self._encoding == "gzip":
+                body = zlib.decompressobj(zlib.MAX_WBITS | 16).decompress(body, max_bytes)
+            elif self._encoding:
+                body = httpx.Response(200, headers={"Content-Encoding": self._encoding}, content=body).content
+        except (zlib.error, httpx.DecodingError):
+            return b""
+        return body[:max_bytes]
+
+
+def _has_failed(answer: object) -> bool:
+    if not isinstance(answer, dict) or answer.get("data") is not None:
+        return False
+    errors = answer.get("errors")
+    return isinstance(errors, list) and bool(errors) and not _UNKNOWN_HASH.search(str(errors[0]))
