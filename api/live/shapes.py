@@ -65,6 +65,34 @@ class ConnectionSettings(Shape):
     """What to do after each close code."""
 
 
+class GraphqlOperationSettings(Shape):
+    """The settings for the calls of one GraphQL operation."""
+
+    name: str | None = None
+    """The name of the operation in the record."""
+    type: str | None = Field(default=None, examples=["query"])
+    """Query, mutation or subscription. Absent if every type matches."""
+    operation_name: str | None = None
+    """Matches an operation with this name."""
+    root_field: str | None = None
+    """Matches an operation with only this root field, unless its name matches another entry."""
+    idempotent: bool | None = None
+    """False if it must never be repeated, even as a query."""
+    retry: Retry | None = None
+    """Replaces the contract's retry settings."""
+    timeouts: Timeouts | None = None
+    """Replaces the contract's timeouts."""
+
+
+class GraphqlSettings(Shape):
+    """The settings for a client that reads GraphQL requests and answers."""
+
+    retries_only_queries: bool
+    """Repeat only what is certainly a query. Count an answer with errors and no data as failed."""
+    operations: list[GraphqlOperationSettings] | None = None
+    """Operations with settings of their own."""
+
+
 class ContractSettings(Shape):
     """The settings for one contract. Fields that the design doesn't set are absent."""
 
@@ -102,6 +130,8 @@ class ContractSettings(Shape):
     """The paths of streaming gRPC methods, or the names of subscriptions. A call's timeouts aren't meant for them."""
     other_operations: list[OtherOperation] | None = None
     """Operations whose path ends like one in `operations`. Only a client that guesses by a path's ending needs them."""
+    graphql: GraphqlSettings | None = None
+    """Only if "Retry queries, never mutations" is signed. `idempotent` is then false, for clients that ignore this."""
 
 
 class TopicSettings(Shape):

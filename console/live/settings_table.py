@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from console.live.sentences import write_sentences
+from registry.delivery.served_operations import list_served_operations
 from registry.design.record import labels
 from registry.design.record.base import Part
 from registry.design.record.contracts import Contract
@@ -69,12 +70,12 @@ def _iter_policy_groups(contract: Settings, designed: Settings) -> Iterator[Grou
     for key in dict.fromkeys(("timeouts", *LIVE_PARTS)):
         if contract.get(key) or designed.get(key):
             yield _build_policy_group(labels.format_field(key), key, contract.get(key, {}), designed.get(key, {}))
-    designed_operations = {_identify(operation): operation for operation in designed.get("operations", ())}
-    for operation in contract.get("operations", ()):
+    designed_operations = {_identify(operation): operation for operation in list_served_operations(designed)}
+    for operation in list_served_operations(contract):
         designed_operation = designed_operations.get(_identify(operation), {})
         for key in OPERATION_PARTS:
             if part := operation.get(key):
-                title = f"{operation.get('name', operation['path'])}: {labels.format_field(key).lower()}"
+                title = f"{operation.get('name') or operation['path']}: {labels.format_field(key).lower()}"
                 yield _build_policy_group(title, key, part, designed_operation.get(key, {}))
 
 
@@ -83,11 +84,12 @@ def _identify(operation: Settings) -> tuple[str | None, ...]:
 
 
 def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
-    scalars = {key: value for key, value in contract.items() if not isinstance(value, dict | list)}
+    settings = {**contract, **contract.get("graphql", {})}
+    scalars = {key: value for key, value in settings.items() if not isinstance(value, dict | list)}
     yield _build_group("Contract", scalars, scalars)
-    for operation in contract.get("operations", ()):
-        request = {key: operation[key] for key in ("method", "path", "idempotent") if key in operation}
-        yield _build_group(operation.get("name", operation["path"]), request, request)
+    for operation in list_served_operations(contract):
+        request = {key: setting for key, setting in operation.items() if key not in ("name", *OPERATION_PARTS)}
+        yield _build_group(operation.get("name") or operation["path"], request, request)
     if contract.get("errors"):
         yield Group("Errors", tuple(_build_error_value(row) for row in contract["errors"]))
 

@@ -99,6 +99,8 @@ def _flatten_group(path: Path, group: Mapping[str, Any]) -> Iterator[tuple[Path,
         if name == "operations":
             for operation in setting:
                 yield from _flatten_group((*path, _format_route(operation)), operation)
+        elif name == "graphql":
+            yield from _flatten_group(path, setting)
         elif name == "errors":
             for row in setting:
                 yield (*path, _format_error(row), "action"), row.get("action")
@@ -109,6 +111,8 @@ def _flatten_group(path: Path, group: Mapping[str, Any]) -> Iterator[tuple[Path,
 
 
 def _format_route(operation: Mapping[str, Any]) -> str:
+    if real_name := operation.get("root_field") or operation.get("operation_name"):
+        return f"{operation.get('type', '')} {real_name}".strip()
     route = " ".join(operation[key] for key in ("method", "path") if key in operation)
     return route or str(operation.get("name", ""))
 

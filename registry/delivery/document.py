@@ -16,6 +16,7 @@ from registry.design.record.topics import Topic
 from registry.design.record.websockets import CONNECTION_FIELDS, CloseCode, to_handshake_url
 from registry.design.streams import list_streams
 
+from .graphql_operations import compile_match, list_graphql_policies
 from .operations import list_other_operations, list_routes
 
 _SERVED = (
@@ -25,6 +26,7 @@ _SERVED = (
     "provider",
     "idempotent",
     "idempotent_by_nature",
+    "retries_only_queries",
     "idempotency_header",
     "errors",
 )
@@ -65,7 +67,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
             **{name: getattr(contract, name) for name in _SERVED},
             base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
             operations=_extract_served_operations(contract, environment),
-            definition=_extract_connection(contract),
+            definition=_extract_definition(contract),
             policy=contract.policy.for_environment(environment),
         )
         for contract in record.contracts
@@ -82,7 +84,18 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
     )
 
 
+def _extract_definition(contract: Contract) -> Definition:
+    if list_graphql_policies(contract):
+        return Definition(graphql=contract.definition.graphql)
+    return _extract_connection(contract)
+
+
 def _extract_served_operations(contract: Contract, environment: str) -> tuple[Operation, ...]:
+    if contract.reads_graphql:
+        return tuple(
+            Operation(name=operation.name, operation_id=operation.operation_id, graphql_type=operation.graphql_type)
+            for operation, _ in list_graphql_policies(contract)
+        )
     routes = list_routes(contract, environment)
     names = {operation.name for operation, _ in routes}
     names |= {operation.name for operation in list_other_operations(contract, environment, routes)}
@@ -110,7 +123,7 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         "idempotency_header": contract.idempotency_header,
         "reads_only": lists_only_reads(contract) or None,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
-        "errors": [_compile_error(row) for row in dump(contract.errors)],
+        "errors": [_compile_error(row) for row in dump(contract.applied_errors)],
         "operations": [_compile_operation(*route, policy) for route in routes],
         "other_operations": [
             _drop_empty({"method": operation.method, "path": normalize_path(operation)})
@@ -118,7 +131,19 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         ],
     }
     fields["retry"] |= _compile_delays(policy.retry)
+    if contract.reads_graphql:
+        # A client that doesn't know the key "graphql" must take each POST for a write.
+        fields |= {"idempotent": False, "idempotency_header": None, "graphql": _compile_graphql(contract, policy)}
     return _drop_empty(fields) | _compile_streams(contract)
+
+
+def _compile_graphql(contract: Contract, common: Policy) -> dict[str, Any]:
+    operations = []
+    for operation, own in list_graphql_policies(contract):
+        fields = _compile_operation(operation, own, common) | compile_match(contract, operation)
+        fields |= {"method": None, "path": None, "idempotent": False if own.idempotent is False else None}
+        operations.append(_drop_empty(fields))
+    return _drop_empty({"retries_only_queries": True, "operations": operations})
 
 
 def _compile_streams(contract: Contract) -> dict[str, Any]:

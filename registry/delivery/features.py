@@ -23,6 +23,7 @@ SETTINGS = {
     "concurrent-calls": ("rate_limit.max_concurrent_calls", "the concurrency limit"),
     "shared-limits": ("rate_limit.shared_by_instances", "shared limits"),
     "calendar-day": ("rate_limit.quota_time_zone", "the quota's calendar day"),
+    "graphql": ("graphql", "the reading of GraphQL queries and errors"),
 }
 """For each feature, the setting that needs it and its name in a sentence."""
 

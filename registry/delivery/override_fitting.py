@@ -5,15 +5,16 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Contract, Operation
+from registry.design.record.contracts import Contract
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.operation_policies import format_pattern, list_own_policies
 
+from .graphql_operations import list_graphql_policies
 from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect
 
 
 def follow_operations(old: DesignRecord, new: DesignRecord, patch: Patch) -> dict[str, Any]:
-    """Return the patch with the new names of its operations. Clients know an operation by its method and path."""
+    """Return the patch with the new names of its operations. Clients know one by its route or its real name."""
     old_contracts = {contract.name: contract for contract in old.contracts}
     contracts = dict(patch["contracts"])
     for contract in new.contracts:
@@ -30,18 +31,18 @@ def follow_operations(old: DesignRecord, new: DesignRecord, patch: Patch) -> dic
 
 def _match_operations(old: Contract, new: Contract) -> dict[str | None, str | None]:
     names_by_route = defaultdict(list)
-    for operation, policy in list_own_policies(new):
-        names_by_route[_identify_route(operation)].append(policy.operation)
-    new_names = {}
-    for operation, policy in list_own_policies(old):
-        names = names_by_route[_identify_route(operation)]
-        if operation.path and len(names) == 1:
-            new_names[policy.operation] = names[0]
-    return new_names
+    for name, route in _identify_routes(new).items():
+        names_by_route[route].append(name)
+    candidates = {name: names_by_route[route] for name, route in _identify_routes(old).items()}
+    return {name: names[0] for name, names in candidates.items() if len(names) == 1}
 
 
-def _identify_route(operation: Operation) -> tuple[str | None, str]:
-    return operation.method, format_pattern(operation)
+def _identify_routes(contract: Contract) -> dict[str | None, tuple[str | None, str | None]]:
+    if contract.reads_graphql:
+        policies = list_graphql_policies(contract)
+        return {own.operation: (operation.graphql_type, operation.operation_id) for operation, own in policies}
+    policies = list_own_policies(contract)
+    return {own.operation: (operation.method, format_pattern(operation)) for operation, own in policies}
 
 
 def fit_override(

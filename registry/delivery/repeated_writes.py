@@ -73,6 +73,8 @@ def describe(contract: Contract) -> str:
 
 
 def _describe_answer(contract: Contract) -> str:
+    if contract.reads_graphql:
+        return "Retry queries, never mutations."
     if contract.idempotent is False:
         return "No."
     if contract.idempotency_header:
@@ -84,6 +86,8 @@ def _describe_answer(contract: Contract) -> str:
 
 def _describe_attempts(contract: Contract, environment: str) -> str:
     """A refusal with 429 and a failed connection don't count, because the provider has done nothing."""
+    if contract.reads_graphql:
+        return "The SDKs send each mutation once, and each request that they can't read."
     by_sdks, by_files = defaultdict(list), defaultdict(list)
     common = contract.policy.for_environment(environment)
     writes = list(_iter_writes(contract, environment))

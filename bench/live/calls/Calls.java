@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
 
 /** Prints the microseconds of a call in each round: plain, with Resilience4j, full, signed, off, and signed with a blank record. */
 public class Calls {
+  static final String BODY = System.getenv().getOrDefault("BODY", "{}");
+  static final String ANSWER = System.getenv().getOrDefault("ANSWER", "{}");
+
   public static void main(String[] arguments) throws Exception {
     String path = arguments[2];
     String url = arguments[1] + path;
@@ -36,6 +39,13 @@ public class Calls {
       LiveHttpClient live = wrap(plain, mode, "{\"contracts\": {\"api\": {}}}");
       ways.add(() -> post(live, HttpRequest.newBuilder(URI.create(url))));
     }
+    if (System.getenv("GRAPHQL_SETTINGS") != null) {
+      ways.subList(4, 6).clear();
+      for (String mode : List.of("full", "signed")) {
+        LiveHttpClient live = wrap(plain, mode, System.getenv("GRAPHQL_SETTINGS")).withBaseUrl(arguments[1]);
+        ways.add(() -> post(live, live.request(path)));
+      }
+    }
     for (int round = 0; round < Integer.parseInt(arguments[3]); round++) {
       var line = new StringBuilder("HttpClient");
       for (Callable<String> way : ways) {
@@ -50,14 +60,14 @@ public class Calls {
   }
 
   static String post(HttpClient client, HttpRequest.Builder target) throws Exception {
-    var request = target.header("Content-Type", "application/json").POST(BodyPublishers.ofString("{}")).build();
+    var request = target.header("Content-Type", "application/json").POST(BodyPublishers.ofString(BODY)).build();
     return client.send(request, BodyHandlers.ofString()).body();
   }
 
   static double measureMicroseconds(Callable<String> send, int calls) throws Exception {
     Map<Long, Long> before = readProcessorNanos();
     for (int call = 0; call < calls; call++) {
-      if (!send.call().equals("{}")) {
+      if (!send.call().equals(ANSWER)) {
         throw new IllegalStateException("unexpected response");
       }
     }

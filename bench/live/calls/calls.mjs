@@ -10,6 +10,7 @@ const ORDERS = [
   [4, 5, 3, 0, 2, 1],
   [5, 0, 4, 1, 3, 2],
 ];
+const { BODY = "{}", GRAPHQL_SETTINGS } = process.env;
 const HEADERS = { "Content-Type": "application/json" };
 
 const require = createRequire(new URL("../../../sdk/node/", import.meta.url));
@@ -22,6 +23,10 @@ const integrations = await Promise.all([
   ...["full", "signed", "off"].map((mode) => openIntegration(mode, JSON.parse(settings))),
   openIntegration("signed", { contracts: { api: {} } }),
 ]);
+if (GRAPHQL_SETTINGS) {
+  integrations[2] = await openIntegration("full", JSON.parse(GRAPHQL_SETTINGS));
+  integrations[3] = await openIntegration("signed", JSON.parse(GRAPHQL_SETTINGS));
+}
 const address = { baseUrl: endpoint };
 
 const usualPolicy = wrap(
@@ -30,10 +35,10 @@ const usualPolicy = wrap(
   timeout(5_000, { strategy: TimeoutStrategy.Cooperative, abortOnReturn: false }),
 );
 const withFetch = (send, url) => async (signal) => {
-  const response = await send(url, { method: "POST", headers: HEADERS, body: "{}", signal });
+  const response = await send(url, { method: "POST", headers: HEADERS, body: BODY, signal });
   return response.json();
 };
-const withAxios = (client) => (signal) => client.post(path, "{}", { headers: HEADERS, proxy: false, signal });
+const withAxios = (client) => (signal) => client.post(path, BODY, { headers: HEADERS, proxy: false, signal });
 const LIBRARIES = {
   fetch: [
     withFetch(fetch, endpoint + path),

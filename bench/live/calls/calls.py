@@ -3,6 +3,7 @@
 import asyncio
 import inspect
 import json
+import os
 import random
 import subprocess
 import sys
@@ -22,6 +23,9 @@ from integration_registry import Integration, OfflineRegistry, for_aiohttp, for_
 from integration_registry.for_requests import LiveSession
 
 CALLS = 50
+BODY = os.environ.get("BODY", "{}").encode()
+GRAPHQL_SETTINGS = os.environ.get("GRAPHQL_SETTINGS")
+"""With these, the last two ways are full and signed again."""
 ASYNC_LIBRARIES = ("httpx, async", "aiohttp", "grpc.aio")
 HEADERS = {"Content-Type": "application/json"}
 METHOD = "/bench.Orders/Create"
@@ -49,7 +53,7 @@ async def measure_microseconds(send: Callable[[], Any]) -> float:
 
 
 async def post_with_aiohttp(session: aiohttp.ClientSession, path: str, **options: Any) -> None:
-    async with session.post(path, data=b"{}", headers=HEADERS, **options) as response:
+    async with session.post(path, data=BODY, headers=HEADERS, **options) as response:
         await response.read()
 
 
@@ -93,9 +97,9 @@ async def open_libraries(
     for client in (*async_clients, *aiohttp_sessions, *aio_channels):
         await stack.enter_async_context(client)
     return {
-        "httpx": [partial(client.post, path, content=b"{}", headers=HEADERS) for client in clients],
-        "httpx, async": [partial(client.post, path, content=b"{}", headers=HEADERS) for client in async_clients],
-        "requests": [partial(session.post, endpoint + path, data=b"{}", headers=HEADERS) for session in sessions],
+        "httpx": [partial(client.post, path, content=BODY, headers=HEADERS) for client in clients],
+        "httpx, async": [partial(client.post, path, content=BODY, headers=HEADERS) for client in async_clients],
+        "requests": [partial(session.post, endpoint + path, data=BODY, headers=HEADERS) for session in sessions],
         "aiohttp": [partial(post_with_aiohttp, session, path) for session in aiohttp_sessions],
         "gRPC": [partial(channel.unary_unary(METHOD), b"{}") for channel in channels],
         "grpc.aio": [partial(channel.unary_unary(METHOD), b"{}") for channel in aio_channels],
@@ -105,6 +109,9 @@ async def open_libraries(
 async def main(settings: str, endpoint: str, path: str, rounds: str) -> None:
     registries = [OfflineRegistry({"orders": json.loads(settings)}, mode=mode) for mode in ("full", "signed", "off")]
     registries.append(OfflineRegistry({"orders": {"contracts": {"api": {}}}}, mode="signed"))
+    if GRAPHQL_SETTINGS:
+        graphql = {"orders": json.loads(GRAPHQL_SETTINGS)}
+        registries[2:] = [OfflineRegistry(graphql, mode=mode) for mode in ("full", "signed")]
     integrations = [registry.integration("orders") for registry in registries]
     async with AsyncExitStack() as stack:
         command = [sys.executable, "-c", GRPC_SERVER]
@@ -113,6 +120,8 @@ async def main(settings: str, endpoint: str, path: str, rounds: str) -> None:
         )
         assert server.stdout is not None
         libraries = await open_libraries(stack, integrations, endpoint, path, server.stdout.readline().strip())
+        if GRAPHQL_SETTINGS:
+            del libraries["gRPC"], libraries["grpc.aio"]
         for library, (plain, *wrapped) in libraries.items():
             ways = (plain, add_usual_libraries(library, plain), *wrapped)
             for _ in range(int(rounds)):

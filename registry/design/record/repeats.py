@@ -85,14 +85,14 @@ def retries_refusals(contract: Contract, retry: Retry) -> bool:
     """Whether a call is retried after "too many requests", which is safe for every call."""
     row = contract.find_error_row(429)
     if contract.protocol == "grpc":
-        row = next((row for row in contract.errors if row.status == "RESOURCE_EXHAUSTED"), row)
+        row = next((row for row in contract.applied_errors if row.status == "RESOURCE_EXHAUSTED"), row)
     if row and row.action in (*ASK_FOR_RETRY, *_NOT_RETRIED):
         return row.action in ASK_FOR_RETRY
     return 429 in retry.retry_on_statuses
 
 
 def retries_any_failure(contract: Contract, retry: Retry) -> bool:
-    if retry.retry_on_network_errors or any(row.action in ASK_FOR_RETRY for row in contract.errors):
+    if retry.retry_on_network_errors or any(row.action in ASK_FOR_RETRY for row in contract.applied_errors):
         return True
     for status in retry.retry_on_statuses:
         row = contract.find_error_row(status)
@@ -103,7 +103,7 @@ def retries_any_failure(contract: Contract, retry: Retry) -> bool:
 
 def retries_doubtful_failures(contract: Contract, retry: Retry) -> bool:
     """Whether a failure is retried after which the call may have been carried out."""
-    rows = tuple(row for row in contract.errors if row.status not in ("429", "RESOURCE_EXHAUSTED"))
+    rows = tuple(row for row in contract.applied_errors if row.status not in ("429", "RESOURCE_EXHAUSTED"))
     statuses = tuple(status for status in retry.retry_on_statuses if status != 429)
     return retries_any_failure(
         contract.model_copy(update={"errors": rows}), retry.model_copy(update={"retry_on_statuses": statuses})

@@ -133,14 +133,17 @@ def _iter_contract_paths(contract: Contract, environment: str) -> Iterator[tuple
         yield f"definition.{name}", ("connection", name)
     for index, close_code in enumerate(contract.definition.close_codes):
         yield f"definition.close_codes.{index}.action", ("connection", "close_codes", close_code.code or "")
+    applied_errors = contract.applied_errors
     for index, error in enumerate(contract.errors):
-        yield f"errors.{index}.action", ("errors", error.status or "", "action")
+        if error in applied_errors:
+            yield f"errors.{index}.action", ("errors", error.status or "", "action")
     yield "policy.circuit_breaker", ("circuit_breaker", "forced")
     for part_name, part in LIVE_PARTS.items():
         for name in part.model_fields:
             yield f"{_find_source(contract, environment, part_name, name)}.{part_name}.{name}", (part_name, name)
+    operations_path = ("graphql", "operations") if contract.reads_graphql else ("operations",)
     for index, policy in enumerate(contract.policy.operations):
-        address, path = f"policy.operations.{index}", ("operations", policy.operation or "")
+        address, path = f"policy.operations.{index}", (*operations_path, policy.operation or "")
         yield f"{address}.idempotent", (*path, "idempotent")
         for part_name in OPERATION_PARTS:
             for name in getattr(policy, part_name).model_dump(exclude_defaults=True):

@@ -9,6 +9,7 @@ from django.db.models import BinaryField, Exists, F, Func, OuterRef, Q, Value
 from django.db.models.functions import Concat
 
 from registry.delivery import features
+from registry.delivery.served_operations import list_served_operations
 from registry.design.record.message_retries import find_readers, list_retried_topics
 
 from ..accounts.people import Person
@@ -142,7 +143,7 @@ class Release(models.Model):
     @property
     def has_retries(self) -> bool:
         contracts = self.settings["contracts"].values()
-        policies = (policy for contract in contracts for policy in (contract, *contract.get("operations", ())))
+        policies = (policy for contract in contracts for policy in (contract, *list_served_operations(contract)))
         return any(policy.get("retry", {}).get("max_retries") for policy in policies)
 
 

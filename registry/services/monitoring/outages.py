@@ -12,6 +12,7 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import OuterRef
 from django.utils import timezone
 
+from registry.delivery.served_operations import list_served_operations
 from registry.design.alerts.listing import ERROR_ALERTS
 from registry.design.record.durations import format_ms
 from registry.models import (
@@ -199,7 +200,7 @@ class Outage:
 
 def _list_timeouts_ms(settings: dict[str, Any]) -> list[dict[str, int]]:
     """Return the timeouts of a contract, and those of each of its operations."""
-    return [_read_timeouts_ms(settings | policy) for policy in (settings, *settings.get("operations", ()))]
+    return [_read_timeouts_ms(settings | policy) for policy in (settings, *list_served_operations(settings))]
 
 
 def _read_timeouts_ms(settings: dict[str, Any]) -> dict[str, int]:

@@ -1,0 +1,68 @@
+import pytest
+
+from api.live.shapes import ContractSettings
+from console.live.settings_table import build_blocks
+from registry.delivery import features, repeated_writes
+from registry.delivery.differences import compare_settings
+from registry.delivery.document import compile_settings, extract_served_part
+from registry.delivery.override_fitting import follow_operations
+from registry.delivery.overrides import apply_patch
+from tests.sdk.graphql.shop import build_record, build_settings
+
+pytestmark = pytest.mark.quick
+
+PATCH = {"contracts": {"payments-api": {"operations": {"daily-report": {"timeouts": {"read_ms": 9_000}}}}}}
+RENAMED = {
+    "operations": [{"name": "report", "graphql_type": "query", "operation_id": "dailyReport"}],
+    "policy": {"operations": [{"operation": "report"}]},
+}
+
+
+def list_matches(**changes):
+    operations = build_settings(**changes)["contracts"]["payments-api"]["graphql"]["operations"]
+    return [tuple(map(own.get, ("type", "root_field", "operation_name", "idempotent"))) for own in operations]
+
+
+def test_the_released_keys_say_what_no_says():
+    served = build_settings()["contracts"]["payments-api"]
+    ContractSettings.model_validate(served)
+    assert served.keys().isdisjoint({"operations", "other_operations", "idempotency_header"})
+    assert served["idempotent"] is False
+
+
+def test_an_operation_is_served_by_its_root_field_or_its_pasted_name():
+    assert list_matches() == [
+        ("query", "dailyReport", None, None),
+        ("query", None, "Overview", False),
+        ("mutation", "pay", None, None),
+    ]
+    assert list_matches(definition={}, **RENAMED) == [("query", "dailyReport", "dailyReport", None)]
+
+
+def test_the_served_part_gives_the_same_settings():
+    assert compile_settings(extract_served_part(build_record(), "production"), "production") == build_settings()
+
+
+def test_an_override_of_one_query_is_served_and_shown():
+    served = compile_settings(apply_patch(build_record(), "production", PATCH).record, "production")
+    [change] = compare_settings(build_settings(), served)
+    assert (change.path[1], change.after) == ("query dailyReport", 9_000)
+    [block] = build_blocks(served, build_settings())
+    marked = [group.title for group in block.groups if any(value.designed for value in group.values)]
+    assert marked == ["daily-report: timeouts"]
+
+
+def test_an_override_follows_a_renamed_query():
+    patch = follow_operations(build_record(), build_record(**RENAMED), PATCH)
+    assert list(patch["contracts"]["payments-api"]["operations"]) == ["report"]
+
+
+def test_an_older_sdk_is_said_to_ignore_the_choice():
+    assert features.has_newer_settings(build_settings())
+    assert features.list_ignored(build_settings(), "orders", [], ()) == ["the reading of GraphQL queries and errors"]
+    assert features.list_ignored(build_settings(), "orders", list(features.parse_features("graphql")), ()) == []
+
+
+def test_signers_read_that_a_mutation_is_sent_once():
+    sentences = repeated_writes.describe(build_record().contracts[0])
+    assert sentences.startswith("Retry queries, never mutations. The SDKs send each mutation once")
