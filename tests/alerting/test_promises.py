@@ -134,7 +134,7 @@ def test_each_broken_part_changes_exactly_its_promises(
 
     monitoring.rules_file.write_text("groups: []")
     httpx.post(f"{monitoring.urls['prometheus']}/-/reload").raise_for_status()
-    wait_for(lambda: pass_time(0) == {"alert": "not_set_up"})
+    wait_for(lambda: pass_time(0) == {"alert": "fails"})
     monitoring.sync()
     wait_for(lambda: pass_time(0) == {})
     assert pass_time(failures=clock["calls"] // 50) == {"service_level": "fails"}

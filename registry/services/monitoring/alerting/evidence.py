@@ -36,6 +36,9 @@ class AlertEvidence:
     servers: Servers
     rule_sets: Sequence[RuleSet] = ()
     own_routes: Sequence[LoadedRoute] = ()
+    had_rules: bool = False
+    had_routes: bool = False
+    """Whether the servers ever had any of this integration."""
 
     @property
     def routes(self) -> list[LoadedRoute]:
@@ -75,18 +78,25 @@ def load_evidence(integration_ids: Collection[int], environment: Environment) ->
         routes = dict(route_rows.values_list("integration", "content"))
     return {
         key: AlertEvidence(
-            servers, [*map(RuleSet._make, rules.get(key, ()))], [*map(LoadedRoute._make, routes.get(key, ()))]
+            servers,
+            [*map(RuleSet._make, rules.get(key, ()))],
+            [*map(LoadedRoute._make, routes.get(key, ()))],
+            had_rules=key in rules,
+            had_routes=key in routes,
         )
         for key in integration_ids
     }
 
 
 def replace_contents(model: Any, contents: Mapping[str, Sequence[tuple[Any, ...]]], **server: object) -> None:
-    """Store what a server has, by the slugs of integrations. That rarely changes, so only differences are written."""
+    """Store what a server has, by the slugs of integrations. That rarely changes, so only differences are written.
+
+    What was removed keeps an empty row, which tells it from what was never set up.
+    """
     integrations = Integration.objects.filter(slug__in=contents).values_list("slug", "pk")
     new = {key: [list(entry) for entry in contents[slug]] for slug, key in integrations}
     rows = model.objects.filter(**server)
     old = dict(rows.values_list("integration", "content"))
-    changed = [key for key in old | new if old.get(key) != new.get(key)]
+    changed = [key for key in old | new if old.get(key) != new.get(key, [])]
     rows.filter(integration__in=changed).delete()
-    model.objects.bulk_create(model(integration_id=key, content=new[key], **server) for key in changed if key in new)
+    model.objects.bulk_create(model(integration_id=key, content=new.get(key, []), **server) for key in changed)

@@ -75,7 +75,10 @@ def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], di
 
 
 def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]] | None, set[str]]:
-    """Return the outlines of each integration's working rules, and the groups that releases up to 0.8.0 wrote."""
+    """Return the outlines of each integration's working rules, and the groups that releases up to 0.8.0 wrote.
+
+    The outlines are None for a server without this API. An API that fails raises, because nothing is known then.
+    """
     outlines: dict[str, set[str]] = {}
     old_groups = set()
     try:
@@ -87,7 +90,7 @@ def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]]
                     own_outlines.add(hash_outline(rule["name"], rule["query"], rule.get("duration", 0), labels))
                 if _is_from_old_release(rule):
                     old_groups.add(group["name"])
-    except (promql.ServerError, AttributeError, KeyError, TypeError, ValueError):
+    except (AttributeError, KeyError, TypeError, ValueError):
         return None, set()
     return outlines, old_groups
 

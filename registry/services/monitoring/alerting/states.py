@@ -31,6 +31,7 @@ class Verdict(NamedTuple):
     state: State
     reason: str = ""
     is_installation_wide: bool = False
+    was_set_up: bool = True
 
 
 LOADED = Verdict(State.LOADED)
@@ -119,11 +120,11 @@ def _check_rule(
 ) -> Verdict:
     prometheus = evidence.servers.prometheus
     if reason := explain_unread("Prometheus", prometheus, now):
-        return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True)
+        return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=prometheus is not None)
     assert prometheus is not None
     rule_sets = _select_rule_sets(evidence, environment)
     if not rule_sets:
-        return Verdict(State.NOT_LOADED, "Prometheus has no rules of this integration.")
+        return Verdict(State.NOT_LOADED, "Prometheus has no rules of this integration.", was_set_up=evidence.had_rules)
     first = rule_sets[0]
     if not first.hashes:
         return Verdict(State.NOT_KNOWN, "Prometheus has rules from before the upgrade, which don't say their version.")
@@ -151,7 +152,7 @@ def _check_rule(
 def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertEvidence, now: datetime) -> Routing:
     alertmanager = evidence.servers.alertmanager
     if reason := explain_unread("Alertmanager", alertmanager, now):
-        return Routing(Verdict(State.NOT_KNOWN, reason, is_installation_wide=True))
+        return Routing(Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=alertmanager is not None))
     assert alertmanager is not None
     try:
         routes = find_routes(evidence.routes, labels)
@@ -164,7 +165,8 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
     if missing := [name for name in signed if name not in by_receiver]:
         state = State.OUTDATED if evidence.own_routes else State.NOT_LOADED
         instead = f", but to {format_receivers(receivers)}" if receivers else ""
-        verdict = Verdict(state, f"Alertmanager doesn't route an alert to {format_receivers(missing)}{instead}.")
+        reason = f"Alertmanager doesn't route an alert to {format_receivers(missing)}{instead}."
+        verdict = Verdict(state, reason, was_set_up=evidence.had_routes)
     elif empty := [name for name in signed if name not in receivers]:
         verdict = Verdict(State.NOT_LOADED, f"Alertmanager lacks the secret or server for {format_receivers(empty)}.")
     elif any(by_receiver[name].has_quiet_hours for name in signed):

@@ -15,7 +15,7 @@ from registry.support.page_paths import build_path
 STATES = {
     states.State.LOADED: State.HOLDS,
     states.State.OUTDATED: State.FAILS,
-    states.State.NOT_LOADED: State.NOT_SET_UP,
+    states.State.NOT_LOADED: State.FAILS,
     states.State.NOT_KNOWN: State.NOT_KNOWN,
 }
 
@@ -31,11 +31,13 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
         if not receivers and alert.metric not in stated_names:
             continue
         state, text = STATES[verdict.state], verdict.reason.removesuffix(".")
+        if state == State.FAILS and not verdict.was_set_up:
+            state = State.NOT_SET_UP
         step = steps.get(state, Step("Set up alerts", build_path("alerts-set-up")))
         if state == State.HOLDS and alert_state.routing.silenced_until:
             state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
         elif state == State.HOLDS and not receivers:
-            text = f"“{alert.label}” is signed for nobody"
+            state, text = State.NOT_SET_UP, "The design names no receiver"
         sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
         yield promise(
             sentence,
