@@ -190,7 +190,7 @@ def _find_opening(breakers: list[board.Breaker]) -> float:
 def _build_alert_context(integration: Integration, selected: EnvironmentStatus | None) -> dict[str, Any]:
     """Return the firing alerts, and the release that one in the shown environment followed."""
     firing = Alert.objects.firing().filter(integration=integration).select_related("environment", "integration")
-    alerts = shorten(firing, MAX_ALERTS, "alerts")
+    alerts = shorten(firing.of_environment(selected.environment if selected else None), MAX_ALERTS, "alerts")
     own_alerts = [alert for alert in alerts if selected and alert.environment_id == selected.environment.pk]
     alert = own_alerts[-1] if own_alerts else None
     readings = subject.get_health(integration).readings

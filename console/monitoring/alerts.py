@@ -31,7 +31,9 @@ def show_alerts(request: PageRequest, slug: str) -> HttpResponse:
     integration, by = subject.find(slug), get_user(request)
     environments = list(Environment.objects.all())
     environment = choose_environment(request, environments)
-    firing = Alert.objects.firing().filter(integration=integration).select_related("environment")
+    firing = (
+        Alert.objects.firing().of_environment(environment).filter(integration=integration).select_related("environment")
+    )
     context = subject.build_head_context(integration, by=by, tab="monitoring") | {
         "environment": environment,
         "environments": environments,

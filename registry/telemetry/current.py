@@ -85,6 +85,15 @@ class Reading:
     """The calls answered with 401, 403 or 429, which are not among the failed ones. None if nothing counts them."""
     is_refused: bool = False
     """Whether that is nearly all of the latest calls."""
+    signed_percent: float | None = None
+    """The error rate of the served version. Only loaded while calls fail."""
+
+    def exceeds(self, allowed_percent: float) -> bool:
+        return self.has_enough_failures and 100 * self.share > allowed_percent
+
+    @property
+    def is_above_signed_level(self) -> bool:
+        return self.signed_percent is not None and self.exceeds(self.signed_percent)
 
     @property
     def starts_at(self) -> datetime:

@@ -33,6 +33,10 @@ class AlertQuerySet(models.QuerySet["Alert"]):
         """Select alerts that are not resolved."""
         return self.filter(_build_firing_condition())
 
+    def of_environment(self, environment: Environment | None) -> Self:
+        """An alert that names no environment may be about any."""
+        return self.filter(Q(environment=environment) | Q(environment=None))
+
     def from_webhook(self) -> Self:
         """Select what Alertmanager's webhook sent. Connecting Alertmanager to read it must not stop any release."""
         return self.filter(is_reported=True)

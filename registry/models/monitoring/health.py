@@ -26,6 +26,12 @@ _ENVIRONMENTS = """
     SELECT id FROM registry_environment
     WHERE CASE {} WHEN '' THEN is_production WHEN '*' THEN true ELSE slug = {} END"""
 _OWN_ROWS = "integration_id = asked.integration AND environment_id = ANY(asked.environments)"
+SIGNED_PERCENT = """(
+    SELECT (document #>> ARRAY['sla', 'error_rate_percent'])::float FROM registry_revision WHERE id = (
+        SELECT revision_id FROM registry_release
+        WHERE (integration_id, environment_id) = (place.integration_id, place.environment_id)
+        ORDER BY number DESC LIMIT 1))"""
+"""The error rate that is served at a row `place`. It reads the whole document, so only ask where calls fail."""
 _HEALTH = f"""
     SELECT jsonb_build_object(
         'starts_s', extract(epoch FROM asked.starts_at),
@@ -50,6 +56,12 @@ _HEALTH = f"""
             FROM registry_instancereport LEFT JOIN LATERAL jsonb_each(breakers) breaker ON true
             WHERE {_OWN_ROWS} AND reported_at >= least(asked.starts_at, asked.reported_since)
             GROUP BY environment_id, breaker.key),
+        'signed_percents', ARRAY(
+            SELECT jsonb_build_array(environment_id, {SIGNED_PERCENT}) FROM (
+                SELECT integration_id, environment_id FROM registry_trafficminute
+                WHERE {_OWN_ROWS} AND minute >= asked.starts_at AND failures + rejected > 0
+                UNION SELECT integration_id, environment_id FROM registry_observedreading
+                WHERE {_OWN_ROWS} AND reading ? 'failed') place),
         'dead_letters', ARRAY(
             SELECT DISTINCT ON (environment_id) dead_letters FROM registry_healthpoint
             WHERE {_OWN_ROWS} AND step_seconds = 60 AND starts_at >= asked.sampled_since AND dead_letters IS NOT NULL
@@ -74,7 +86,7 @@ class ObservedReading(models.Model):
     reading = models.JSONField()
     """Fields of a `registry.telemetry.current.Reading`."""
     concern = models.CharField(max_length=10, blank=True)
-    """failing, unknown, or empty if *Problems* needn't look at it."""
+    """failing, unknown, some (calls fail), or empty if *Problems* needn't look at it."""
 
     class Meta:
         constraints = (
@@ -96,7 +108,9 @@ class Health:
         A half-open breaker is idle while no call fails: it only waits for the next call.
         """
         readings = _choose_readings(selected, counts_idle_breakers=counts_idle_breakers)
+        signed_percents = dict(selected["signed_percents"])
         for (environment_id, contract), reading in readings.items():
+            reading.signed_percent = signed_percents.get(environment_id)
             reading.environment_id, reading.contract = environment_id, contract
         by_name = [readings[place] for place in sorted(readings)]
         return cls(sorted(by_name, key=lambda reading: reading.rank, reverse=True), sum(selected["dead_letters"]))

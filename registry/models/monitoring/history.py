@@ -2,13 +2,14 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
 from itertools import chain, product
 
 from django.db.models import Count, Exists, F, FloatField, OuterRef, Q, QuerySet
+from django.db.models.expressions import RawSQL
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -163,17 +164,30 @@ class Achievement:
     month_failed: int
     is_uncertain: bool
     last_day: Calls | None
+    counted_since: datetime
 
 
-def load_achievements(integration_ids: Iterable[int], environment: Environment) -> dict[int, Achievement]:
+_OLDEST_POINTS = """
+    SELECT (SELECT id FROM registry_healthpoint
+        WHERE (integration_id, environment_id, step_seconds) = (key, environment, step) AND calls > 0
+        ORDER BY starts_at LIMIT 1)
+    FROM unnest(%s::bigint[]) key, unnest(%s::int[]) step, CAST(%s AS bigint) environment"""
+
+
+def load_achievements(integration_ids: Collection[int], environment: Environment) -> dict[int, Achievement]:
     """Return the failures of 30 days and the durations of about one, by the ID of the integration. One query."""
     points = HealthPoint.objects.filter(integration__in=integration_ids, environment=environment, calls__isnull=False)
     points = points.filter(step_seconds=PERIODS["day"].step_seconds).distinct("integration_id", "source")
     firsts, lasts = (points.order_by("integration_id", "source", order) for order in ("starts_at", "-starts_at"))
     points_by_id = defaultdict(list)
-    for point in sorted(firsts.union(lasts), key=lambda point: point.starts_at):
-        vars(point)["slowest_ms"] = None
-        points_by_id[point.integration_id].append(point)
+    oldest_ids = RawSQL(_OLDEST_POINTS, (list(integration_ids), list(RETENTION_BY_STEP), environment.pk))  # noqa: S611
+    counted_since: dict[int, datetime] = {}
+    all_points = firsts.union(lasts, HealthPoint.objects.filter(pk__in=oldest_ids))
+    for point in sorted(all_points, key=lambda point: point.sampled_at):
+        counted_since.setdefault(point.integration_id, point.sampled_at)
+        if point.step_seconds == PERIODS["day"].step_seconds:
+            vars(point)["slowest_ms"] = None
+            points_by_id[point.integration_id].append(point)
     achievements = {}
     for key, own_points in points_by_id.items():
         last = own_points[-1]
@@ -181,7 +195,7 @@ def load_achievements(integration_ids: Iterable[int], environment: Environment) 
             own_points.insert(0, _build_zero_before(last))
         month = last.month_calls or 0, last.month_failed or 0
         achievements[key] = Achievement(
-            last.source or SDK, last.sampled_at, *month, last.is_uncertain, _subtract(own_points)
+            last.source or SDK, last.sampled_at, *month, last.is_uncertain, _subtract(own_points), counted_since[key]
         )
     return achievements
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Literal
 
-from django.db.models import Q, QuerySet, Sum
+from django.db.models import QuerySet, Sum
 from django.utils import timezone
 
 from registry.design.quantities.plurals import join_words
@@ -206,7 +206,7 @@ def _check_observed_errors(health: Health, revision: Revision, environment: Envi
     stated_percent = revision.record.sla.error_rate_percent
     allowed_percent = DEFAULT_ERROR_PERCENT if stated_percent is None else float(stated_percent)
     for reading in readings:
-        if reading.has_enough_failures and 100 * reading.share > allowed_percent:
+        if reading.exceeds(allowed_percent):
             fix = f"Wait until at most {allowed_percent:g} % fail."
             return [Check("observed_errors", "failed", _describe_reading(reading, environment), fix)]
     if doubted := [reading for reading in readings if reading.doubt]:
@@ -244,7 +244,7 @@ def _check_observed_use(integration: Integration) -> list[Check]:
 
 def _check_alerts(integration: Integration, environment: Environment) -> Check:
     alerts = Alert.objects.filter(integration=integration)
-    firing = alerts.firing().filter(Q(environment=environment) | Q(environment__isnull=True))
+    firing = alerts.firing().of_environment(environment)
     reported = firing.from_webhook().filter(seen_at__gte=timezone.now() - REPEATED_WITHIN)
     if names := dict.fromkeys(reported.values_list("name", flat=True)):
         return Check("alerts", "failed", f"Firing alerts: {', '.join(names)}.", "Resolve them first.")

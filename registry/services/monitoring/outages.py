@@ -28,7 +28,7 @@ from registry.models import (
 )
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, TRAFFIC_RETENTION
 from registry.models.monitoring import minutes
-from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, find_window_start, select_health
+from registry.models.monitoring.health import ALL_ENVIRONMENTS, SIGNED_PERCENT, Health, find_window_start, select_health
 from registry.services.live.safeguard import SUSPICION_WINDOW
 from registry.services.monitoring import latest_calls, reported_timeouts
 from registry.services.monitoring.reported_timeouts import ReportedTimeouts
@@ -38,21 +38,24 @@ from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, REFUSED_SHAR
 from registry.telemetry.expired_timeouts import Timeout, describe_timeouts, find_timeouts
 
 MAX_INTEGRATIONS = 300
-_SUSPECTS = """
+_SUSPECTS = f"""
     SELECT integration_id FROM (
-        SELECT integration_id, environment_id, concern FROM registry_observedreading WHERE concern <> ''
+        SELECT integration_id, environment_id, concern FROM registry_observedreading place WHERE concern <> ''
+            AND (concern <> 'some' OR 100 * reading['failed']::float > {SIGNED_PERCENT} * reading['calls']::float)
         UNION ALL
-        SELECT integration_id, environment_id, 'failing' FROM registry_trafficminute WHERE minute >= %(starts_at)s
-        GROUP BY integration_id, environment_id, contract
-        HAVING sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
-            OR bool_or(refused > 0 AND refused >= %(refused_share)s * calls)
+        SELECT integration_id, environment_id, CASE WHEN is_failing THEN 'failing' ELSE 'some' END FROM (
+            SELECT integration_id, environment_id, sum(failures + rejected) AS failed, sum(calls + rejected) AS calls,
+                sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
+                    OR bool_or(refused > 0 AND refused >= %(refused_share)s * calls) AS is_failing
+            FROM registry_trafficminute WHERE minute >= %(starts_at)s GROUP BY integration_id, environment_id, contract
+        ) place WHERE is_failing OR failed >= %(failures)s AND 100 * failed > {SIGNED_PERCENT} * calls
         UNION ALL
         SELECT integration_id, environment_id, 'failing' FROM registry_instancereport
         WHERE reported_at >= %(reported_since)s
             AND breakers @? '$.* ? (@.state like_regex "open" || exists(@.caller_timeout_ms))'
     ) suspect JOIN registry_environment environment ON environment.id = environment_id
     GROUP BY integration_id ORDER BY min(concern), bool_or(is_production) DESC, integration_id LIMIT %(limit)s
-"""
+"""  # noqa: S608
 
 
 @dataclass

@@ -41,7 +41,7 @@ class ServerState:
         if reading.is_failing:
             return "failing"
         if reading.doubt in ("", Doubt.SAMPLED) or self._is_long_gone(reading):
-            return ""
+            return "some" if reading.has_enough_failures else ""
         return "unknown"
 
     def _is_long_gone(self, reading: Reading) -> bool:
